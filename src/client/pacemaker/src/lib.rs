@@ -1,6 +1,7 @@
-//! Connects to pacemaker's daemons, sends requests and waits for replies. Also finds the host's release and
-//! the key for connections to remote nodes.
+//! Clients of Pacemaker's daemons, for upstream's and for Systole's. Start with a daemon's module, such as [`cib`].
 //!
+//! The other items are what those clients, Systole's tools and its C libraries are built on: transports, the host's release,
+//! and the key for connections to remote nodes.
 //! [`session`] explains how a daemon's protocol is kept apart from the drivers that move its messages.
 //!
 //! | feature | adds |
@@ -11,9 +12,8 @@
 //! Counterpart: `crm_ipc_connect()` in `lib/common/ipc_client.c` and `cib__signon_query()` in `lib/cib/cib_utils.c` (2.1.5).
 #![forbid(unsafe_code)]
 
-mod address;
 pub mod blocking;
-mod cib;
+pub mod cib;
 pub mod cluster;
 mod daemon;
 mod error;
@@ -28,8 +28,8 @@ mod stream;
 #[cfg(feature = "tokio")]
 pub mod tokio;
 
-pub use address::Address;
-pub use cib::CibManager;
+pub use core_messages::results::Code;
+pub use core_xml as xml;
 pub use daemon::Daemon;
 pub use error::{ConnectError, Error, RequestError};
 pub use release::{RELEASE_VARIABLE, ReleaseError, find_release, nearest_release};

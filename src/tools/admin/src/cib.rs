@@ -10,7 +10,10 @@ use core_messages::{
 use core_status::{Input, Status};
 use core_types::Release;
 use core_xml::Document;
-use pacemaker_client::{CibManager, Log, RequestError};
+use pacemaker_client::{
+    Error, Log, RequestError,
+    cib::{self, Client},
+};
 use std::{
     io::ErrorKind,
     path::{Path, PathBuf},
@@ -24,7 +27,7 @@ pub const NO_CIB: &str = "Could not connect to the CIB";
 /// An open CIB.
 pub enum Cib {
     /// That of a running cluster.
-    Live(CibManager),
+    Live(Client),
     /// A file, and the schemas that its changes must fit.
     File(Box<CibFile>, Box<Schemas<Folder>>),
 }
@@ -37,7 +40,10 @@ pub fn selected_file() -> Option<PathBuf> {
 impl Cib {
     /// Opens a file, or else connects to the cluster as the tool `name`.
     pub fn open(file: Option<PathBuf>, name: &str, log: Log, release: Release) -> Result<Cib, RequestError> {
-        file.map_or_else(|| CibManager::connect(name, log).map(Cib::Live), |path| open_file(&path, release))
+        match file {
+            Some(path) => open_file(&path, release),
+            None => Ok(Cib::Live(Client::from_environment(name, log)?)),
+        }
     }
 
     /// Writes a file if it has changed. An error names the file and the cause.
@@ -61,7 +67,13 @@ impl Cib {
     pub fn call(&mut self, mut command: Command) -> (Option<Code>, Option<Document>) {
         command.user = command.user.or_else(|| sys_os::variable("CIB_user"));
         let (refusal, output) = match self {
-            Cib::Live(manager) => manager.call(&command).unwrap_or_else(|error| (Some(error.code), None)),
+            Cib::Live(manager) => match manager.call(command) {
+                Ok(reply) => (reply.check().err().map(|error| RequestError::from(error).code), reply.output()),
+                Err(cib::Error::Connection(Error::TimedOut)) if !manager.is_local() => {
+                    (Some(CibError::TimedOut.into()), None)
+                }
+                Err(error) => (Some(RequestError::from(error).code), None),
+            },
             Cib::File(file, schemas) => match file.perform(&command, &**schemas, |_| ()) {
                 Ok(sys_cib::Outcome::Found(found)) => (None, Some(found)),
                 Ok(sys_cib::Outcome::Changed(_)) => (None, None),

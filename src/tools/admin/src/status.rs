@@ -12,7 +12,7 @@ use core_messages::{fencer::Options, launcher::Health};
 use core_status::{Markup, Status};
 use core_types::{Change::SummaryNamesItsSource, Release};
 use nix::errno::Errno;
-use pacemaker_client::{Address, Log, RequestError};
+use pacemaker_client::{Log, RequestError, cib::Address};
 use std::{path::PathBuf, time::Duration};
 
 /// Time limit for a daemon that the report can do without.

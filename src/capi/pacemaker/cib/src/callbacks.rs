@@ -8,9 +8,10 @@ use crate::types::variant;
 use crate::types::{CallCallback, CallbackClient, Cib, FreeFunction, NotifyCallback, NotifyClient, Timer};
 use capi_ffi::pacemaker::{c_callback, call as call_user, entry, log, results};
 use capi_ffi::{Guard, Lock};
-use core_messages::cib::{CALL_DATA, CibError, Kind, SUBTYPE, call_of, rc_of};
+use core_messages::cib::{CALL_DATA, CibError, SUBTYPE, TYPE, call_of, rc_of};
 use core_xml::Document;
 use glib_sys::{GFALSE, GTRUE, gboolean, gpointer};
+use pacemaker_client::cib::Event;
 use std::collections::BTreeMap;
 use std::ffi::{CStr, c_char, c_int, c_void};
 use std::ptr::{null, null_mut};
@@ -131,14 +132,14 @@ unsafe fn subscribe(cib: *mut Cib, event: *const c_char, enabled: c_int) {
 ///
 /// # Safety
 /// `cib` is of this library and live as long as `is_live` returns true.
-pub(crate) unsafe fn dispatch(cib: *mut Cib, message: &Document, is_live: &dyn Fn() -> bool) {
-    let node = to_c_node(message);
-    match Kind::of(message) {
-        Ok(Kind::Reply) => {
+pub(crate) unsafe fn dispatch(cib: *mut Cib, message: Document, is_live: &dyn Fn() -> bool) {
+    let node = to_c_node(&message);
+    match Event::of(message) {
+        Event::Answer(..) | Event::Unclaimed(_) => {
             // SAFETY: the caller's contract, passed on
             unsafe { cib_native_callback(cib, node, 0, 0) };
         }
-        Ok(Kind::Notification) => {
+        Event::Changed(_) | Event::Notification(_) => {
             // SAFETY: the caller's contract, passed on
             for client in unsafe { notify_clients(cib) } {
                 // SAFETY: the same; an earlier callback may have removed this client from the list
@@ -149,7 +150,10 @@ pub(crate) unsafe fn dispatch(cib: *mut Cib, message: &Document, is_live: &dyn F
                 unsafe { cib_native_notify(client.cast(), node.cast()) };
             }
         }
-        Err(kind) => log!(Error, c"cib_native_dispatch_internal", "Unknown message type: {kind}"),
+        Event::Unknown(message) => {
+            let kind = message.attribute(message.root(), TYPE).unwrap_or("(null)");
+            log!(Error, c"cib_native_dispatch_internal", "Unknown message type: {kind}");
+        }
     }
     // SAFETY: null or created above; callbacks copy what they keep
     unsafe { node::free(node) };

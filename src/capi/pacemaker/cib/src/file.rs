@@ -127,7 +127,7 @@ pub(crate) unsafe extern "C-unwind" fn client_ids(
     // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
     unsafe {
         let Some(own) = FileCib::of(cib) else { return EINVAL };
-        object::report_ids([for_async, for_sync], [Some(&own.id); 2])
+        object::report_ids([for_async, for_sync], [own.id.as_ptr(); 2])
     }
 }
 

@@ -4,21 +4,17 @@
 //! caller polls the descriptor itself, they are not delivered.
 
 use crate::callbacks::{dispatch, free_notify, remove_all_callbacks};
-use crate::convert::{
-    COMM_CODES, ECOMM, EINVAL, ENOMSG, ENOTCONN, EPROTO, c_text, parse, set, set_with, text, to_c_node,
-};
+use crate::convert::{COMM_CODES, ECOMM, EINVAL, ENOMSG, ENOTCONN, EPROTO, parse, set, text};
 use crate::object::{self, Variant};
 use crate::requests::{client_name, is_consistent, read_command};
+use crate::session::{Outcome, Registration, perform_for_caller, text_of};
 use crate::types::{Cib, Dnotify, connection, state, variant};
 use crate::watch::{Watch, Watched};
 use capi_ffi::pacemaker::{Ipc, dispatch_events, entry, log, results};
-use core_messages::cib::{
-    CALLBACK, CallOptions, CibError, Command, Operation, Subscription, call_of, client_id, output_of, rc_of,
-    registration, socket,
-};
-use core_xml::{Document, Form};
+use pacemaker_client::cib::{CallOptions, Channel, Command, Mismatch, Operation, Reply, Session, socket};
+use pacemaker_client::{CallId, session::Request};
 use std::cell::{Cell, RefCell};
-use std::ffi::{CStr, CString, c_char, c_int, c_uint};
+use std::ffi::{CStr, c_char, c_int, c_uint};
 use std::ptr::null_mut;
 use std::rc::Rc;
 use std::time::Duration;
@@ -26,6 +22,8 @@ use sys_xml::node::XmlNode;
 
 /// Timeout of a request in seconds (`PCMK__IPC_TIMEOUT`).
 const TIMEOUT: c_int = 120;
+/// Timeout of a request if the caller has set none.
+const SHORT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Minimum size of the message buffer, in bytes, for connections in the main loop.
 const MIN_BUFFER: usize = 512 << 10;
 
@@ -34,7 +32,7 @@ const MIN_BUFFER: usize = 512 << 10;
 struct Native {
     /// The IPC connection. The main loop's source shares it, so that it stays valid if a callback signs off.
     ipc: RefCell<Option<Rc<Ipc>>>,
-    token: RefCell<Option<CString>>,
+    registration: Registration,
     /// Name of the manager's socket.
     socket: Cell<&'static str>,
     dnotify: Cell<Option<Dnotify>>,
@@ -64,36 +62,96 @@ impl Variant for Native {
 }
 
 impl Native {
-    /// Sends a message and waits for the reply. Fails with `-ENOTCONN` without a connection, `-ECOMM` without a reply,
-    /// and `-ENOMSG` if the reply is not XML.
-    fn call(&self, message: &Document, timeout: Option<Duration>) -> Result<Document, c_int> {
-        let ipc = self.ipc.borrow().clone().ok_or(ENOTCONN)?;
-        let reply = ipc.call(message.text(message.root(), Form::Compact).as_bytes(), timeout);
-        parse(&reply.map_err(|_| ECOMM)?).ok_or(ENOMSG)
+    /// Returns the connection, or `-ENOTCONN`.
+    fn ipc(&self) -> Result<Rc<Ipc>, c_int> {
+        self.ipc.borrow().clone().ok_or(ENOTCONN)
     }
 
-    /// Sends a message without waiting for a reply. Fails with `-ENOTCONN` without a connection, and `-ECOMM` if it was
-    /// not sent.
-    fn send(&self, message: &Document, timeout: Option<Duration>) -> Result<(), c_int> {
-        let ipc = self.ipc.borrow().clone().ok_or(ENOTCONN)?;
-        let sent = ipc.send(message.text(message.root(), Form::Compact).as_bytes(), timeout);
-        sent.map_err(|_| ECOMM)
+    /// Sends a request and returns the text of its reply. Fails with `-ENOTCONN` without a connection, and `-ECOMM` without a reply.
+    fn call(&self, request: &Request, timeout: Option<Duration>) -> Result<String, c_int> {
+        self.ipc()?.call(&text_of(request), timeout).map_err(|_| ECOMM)
     }
 
-    /// Returns whether the IPC connection is open, as far as known.
-    fn is_connected(&self) -> bool {
-        self.ipc.borrow().clone().is_some_and(|ipc| ipc.is_connected())
+    /// Sends a request without waiting for a reply. Fails as [`Native::call`] does.
+    fn send(&self, request: &Request, timeout: Option<Duration>) -> Result<(), c_int> {
+        self.ipc()?.send(&text_of(request), timeout).map_err(|_| ECOMM)
     }
 
     /// Registers with the manager, which replies with a client id.
     fn register(&self, name: Option<&str>) -> Result<(), c_int> {
-        let reply = self.call(&registration(name), None).map_err(|code| if code == ENOMSG { EPROTO } else { ECOMM })?;
-        let token = client_id(&reply).map_err(|kind| {
-            log!(Info, SIGNON, "Reply to CIB registration message has unknown type '{kind}'");
+        let session = Session::new(Channel::Local);
+        let reply = self.call(&session.register(name), None).map_err(|_| ECOMM)?;
+
+        self.registration.complete(session, &parse(&reply).ok_or(EPROTO)?).map_err(|mismatch| {
+            if let Mismatch::Operation(kind) = mismatch {
+                log!(Info, SIGNON, "Reply to CIB registration message has unknown type '{kind}'");
+            }
             EPROTO
+        })
+    }
+
+    /// Performs a request, and marks the `cib_t` as disconnected if the connection has ended meanwhile.
+    fn perform(&self, cib: &mut Cib, command: &Command) -> Outcome {
+        let outcome = self.exchange(cib, command).unwrap_or_else(Outcome::Code);
+
+        if !self.ipc().is_ok_and(|ipc| ipc.is_connected()) {
+            log!(Error, PERFORM, "The CIB manager disconnected");
+            cib.state = state::DISCONNECTED;
+        }
+        outcome
+    }
+
+    /// Sends a request with the next call id, and waits for the reply to a synchronous one. An error is a negative errno for a
+    /// failure to communicate or for inconsistent options.
+    fn exchange(&self, cib: &mut Cib, command: &Command) -> Result<Outcome, c_int> {
+        let session = self.registration.session().ok_or(EPROTO)?;
+        let call = CallId(cib.next_call());
+        if !is_consistent(command.options) {
+            return Err(EPROTO);
+        }
+
+        // as for libqb, 0 stands for five seconds and a negative value for no limit
+        let timeout = cib.call_timeout;
+        let limit = match timeout {
+            0 => Some(SHORT_TIMEOUT),
+            seconds => u64::try_from(seconds).ok().map(Duration::from_secs),
+        };
+        let failed = |code: c_int| {
+            let (operation, reason) = (&command.operation, results::describe(code));
+            log!(Error, PERFORM, "Couldn't perform {operation} operation (timeout={timeout}s): {reason} ({code})");
+            ECOMM
+        };
+
+        let request = session.request(call, command);
+        if !command.options.contains(CallOptions::SYNC_CALL) {
+            self.send(&request, limit).map_err(failed)?;
+            return Ok(Outcome::Code(call.0));
+        }
+
+        let message = parse(&self.call(&request, limit).map_err(failed)?).ok_or(ENOMSG)?;
+        let reply = session.read_reply(call, message).map_err(|mismatch| {
+            match mismatch {
+                Mismatch::OtherCall(other) => log!(Error, PERFORM, "Received bad reply: {other} (wanted {call})"),
+                _ => log!(Error, PERFORM, "Received bad reply: No id set"),
+            }
+            ENOMSG
         })?;
-        *self.token.borrow_mut() = Some(c_text(token.ok_or(EPROTO)?));
-        Ok(())
+        log_failure(&reply, &command.operation);
+
+        if command.options.contains(CallOptions::DISCARD_REPLY) {
+            return Ok(Outcome::Code(reply.rc()));
+        }
+        Ok(Outcome::Replied(reply))
+    }
+
+    /// Subscribes to an event, or unsubscribes. `timeout` is in seconds. Returns the size of the manager's acknowledgement with
+    /// its header; `None` without one.
+    fn subscribe(&self, event: Option<&str>, is_wanted: bool, timeout: c_int) -> Option<usize> {
+        let request = self.registration.session()?.subscribe(event, is_wanted);
+        let limit = u64::try_from(timeout).ok().filter(|limit| *limit > 0).map_or(SHORT_TIMEOUT, Duration::from_secs);
+
+        let reply = self.call(&request, Some(limit)).ok()?;
+        Some(capi_ffi::pacemaker::HEADER_SIZE + reply.len() + 1)
     }
 
     /// Removes the connection from the main loop. Returns whether it was there.
@@ -104,6 +162,7 @@ impl Native {
 }
 
 const SIGNON: &CStr = c"cib_native_signon_raw";
+const PERFORM: &CStr = c"cib_native_perform_op_delegate";
 
 /// Passes waiting notifications and replies to the caller's callbacks. Returns whether the connection is still open.
 fn deliver_events(ipc: &Ipc, watched: &Watched) -> bool {
@@ -113,7 +172,7 @@ fn deliver_events(ipc: &Ipc, watched: &Watched) -> bool {
             return;
         };
         // SAFETY: the `cib_t` is live as long as it is watched
-        unsafe { dispatch(watched.cib(), &message, &|| watched.is_live()) };
+        unsafe { dispatch(watched.cib(), message, &|| watched.is_live()) };
     })
 }
 
@@ -200,72 +259,18 @@ unsafe fn sign_on(
     registered
 }
 
-/// Returns the result in a synchronous reply, or `ENOMSG` if the reply has another call id.
-fn read_reply(reply: &Document, call: c_int) -> Result<c_int, c_int> {
-    const FUNCTION: &CStr = c"cib_native_perform_op_delegate";
-    match call_of(reply).unwrap_or(0) {
-        id if id == call => Ok(rc_of(reply).unwrap_or(EPROTO)),
-        id if id <= 0 => {
-            log!(Error, FUNCTION, "Received bad reply: No id set");
-            Err(ENOMSG)
-        }
-        id => {
-            log!(Error, FUNCTION, "Received bad reply: {id} (wanted {call})");
-            Err(ENOMSG)
-        }
+/// Logs a failed call, except for `-EPERM` and ordinary failures of queries.
+fn log_failure(reply: &Reply, operation: &str) {
+    let result = reply.rc();
+    if result == 0 || result == -libc::EPERM {
+        return;
     }
-}
 
-/// Logs a failed call, except for `-EPERM` and ordinary failures of queries. Returns `result`, or 0 if it only requests
-/// a full resync.
-fn log_result(result: c_int, operation: &str) -> c_int {
-    const FUNCTION: &CStr = c"cib_native_perform_op_delegate";
-    match result {
-        result if result == CibError::DiffResync.rc() => return 0,
-        0 => {}
-        result if result == -libc::EPERM => {}
-        result if COMM_CODES.contains(&result) => {
-            log!(Error, FUNCTION, "Call failed: {}", results::describe(result));
-        }
-        result if operation != Operation::Query.name() => {
-            log!(Warning, FUNCTION, "Call failed: {}", results::describe(result));
-        }
-        _ => {}
+    if COMM_CODES.contains(&result) {
+        log!(Error, PERFORM, "Call failed: {}", results::describe(result));
+    } else if operation != Operation::Query.name() {
+        log!(Warning, PERFORM, "Call failed: {}", results::describe(result));
     }
-    result
-}
-
-/// Sends a request with the next call id. Returns the result and output of a synchronous one, or the call id of an
-/// asynchronous one. `Err` is a negative errno for a failure to communicate or for inconsistent options.
-fn perform(cib: &mut Cib, native: &Native, request: &Command) -> Result<(c_int, Option<Document>), c_int> {
-    let token = native.token.borrow().clone().ok_or(EPROTO)?;
-    let (call, timeout) = (cib.next_call(), cib.call_timeout);
-    if !is_consistent(request.options) {
-        return Err(EPROTO);
-    }
-    let message = request.document(call, &token.to_string_lossy());
-    // as for libqb, 0 stands for five seconds and a negative value for no limit
-    let limit = match timeout {
-        0 => Some(Duration::from_secs(5)),
-        seconds => u64::try_from(seconds).ok().map(Duration::from_secs),
-    };
-    let failed = |code: c_int| {
-        let reason = results::describe(code);
-        log!(
-            Error,
-            c"cib_native_perform_op_delegate",
-            "Couldn't perform {} operation (timeout={timeout}s): {reason} ({code})",
-            request.operation
-        );
-        ECOMM
-    };
-    if !request.options.contains(CallOptions::SYNC_CALL) {
-        native.send(&message, limit).map_err(failed)?;
-        return Ok((call, None));
-    }
-    let reply = native.call(&message, limit).map_err(|code| if code == ENOMSG { code } else { failed(code) })?;
-    let result = log_result(read_reply(&reply, call)?, &request.operation);
-    Ok((result, output_of(&reply)))
 }
 
 /// Gives the id that the manager has assigned, for both kinds of requests (`client_id()`).
@@ -278,7 +283,7 @@ pub(crate) unsafe extern "C-unwind" fn client_ids(
     // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
     unsafe {
         let Some(own) = Native::of(cib) else { return EINVAL };
-        object::report_ids([for_async, for_sync], [own.token.borrow().as_deref(); 2])
+        object::report_ids([for_async, for_sync], [own.registration.client_id(); 2])
     }
 }
 
@@ -392,36 +397,11 @@ unsafe extern "C-unwind" fn cib_native_perform_op_delegate(
     options: c_int,
     user: *const c_char,
 ) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    let Some(native) = (unsafe { Native::of(cib) }) else { return EINVAL };
-    // SAFETY: of this library
-    if unsafe { (*cib).state } == state::DISCONNECTED {
-        return ENOTCONN;
-    }
-    // SAFETY: null or valid for a write, by the caller's contract
-    unsafe { set(output, null_mut()) };
-    // SAFETY: the caller's contract, passed on
-    let Some(request) = (unsafe { read_command(operation, host, section, data, options, user) }) else {
-        log!(Error, c"cib_native_perform_op_delegate", "No operation specified");
-        return EINVAL;
-    };
-    // SAFETY: of this library; none of the caller's callbacks runs meanwhile
-    let outcome = perform(unsafe { &mut *cib }, native, &request);
-    if !native.is_connected() {
-        log!(Error, c"cib_native_perform_op_delegate", "The CIB manager disconnected");
-        // SAFETY: of this library
-        unsafe { (*cib).state = state::DISCONNECTED };
-    }
-    match outcome {
-        Ok((result, found)) => {
-            let wanted = !request.options.contains(CallOptions::DISCARD_REPLY);
-            if let Some(found) = found.filter(|_| wanted) {
-                // SAFETY: null or valid for a write, by the caller's contract
-                unsafe { set_with(output, || to_c_node(&found)) };
-            }
-            result
-        }
-        Err(code) => code,
+    // SAFETY: crm/cib/internal.h: a `cib_t`, strings and a node that may be null, and a place for the output
+    unsafe {
+        let Some(native) = Native::of(cib) else { return EINVAL };
+        let command = read_command(operation, host, section, data, options, user);
+        perform_for_caller(cib, PERFORM, command, output, |cib, command| native.perform(cib, command))
     }
 }
 
@@ -457,21 +437,7 @@ unsafe extern "C-unwind" fn cib_native_register_notification(
     if now == state::DISCONNECTED {
         return 0;
     }
-    let message = Subscription { event: event.as_deref(), enabled }.document(CALLBACK);
-    let limit =
-        u64::try_from(timeout).ok().filter(|limit| *limit > 0).map_or(Duration::from_secs(5), Duration::from_secs);
-    match native.send_for_ack(&message, limit) {
-        Ok(bytes) => bytes,
-        Err(_) => ECOMM,
-    }
-}
 
-impl Native {
-    /// Sends a message that the manager only acknowledges. Returns the size of the acknowledgement with its header.
-    fn send_for_ack(&self, message: &Document, limit: Duration) -> Result<c_int, c_int> {
-        let ipc = self.ipc.borrow().clone().ok_or(ENOTCONN)?;
-        let reply = ipc.call(message.text(message.root(), Form::Compact).as_bytes(), Some(limit)).map_err(|_| ECOMM)?;
-        let size = capi_ffi::pacemaker::HEADER_SIZE + reply.len() + 1;
-        Ok(c_int::try_from(size).unwrap_or(c_int::MAX))
-    }
+    let size = native.subscribe(event.as_deref(), enabled != 0, timeout);
+    size.map_or(ECOMM, |size| c_int::try_from(size).unwrap_or(c_int::MAX))
 }

@@ -8,7 +8,7 @@ use crate::types::{Cib, variant};
 use crate::{native, object, remote};
 use capi_ffi::pacemaker::{entry, malloc_bytes};
 use core_types::{paths, text::to_bytes};
-use pacemaker_client::Address;
+use pacemaker_client::cib::Address;
 use std::ffi::{CStr, OsStr, c_char};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};

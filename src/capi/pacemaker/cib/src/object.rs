@@ -4,8 +4,8 @@ use crate::callbacks::remove_all_callbacks;
 use crate::types::{Cib, Operations, connection, state};
 use crate::{requests, transaction};
 use capi_ffi::set;
-use std::ffi::{CStr, c_char, c_int, c_void};
-use std::ptr::{null, null_mut};
+use std::ffi::{c_char, c_int, c_void};
+use std::ptr::null_mut;
 
 /// The private data of a variant of `cib_t`.
 pub(crate) trait Variant: Sized {
@@ -62,10 +62,10 @@ pub(crate) unsafe fn set_signed_off(cib: *mut Cib) {
 ///
 /// # Safety
 /// The places are null or valid for a write.
-pub(crate) unsafe fn report_ids(places: [*mut *const c_char; 2], ids: [Option<&CStr>; 2]) -> c_int {
+pub(crate) unsafe fn report_ids(places: [*mut *const c_char; 2], ids: [*const c_char; 2]) -> c_int {
     for (place, id) in places.into_iter().zip(ids) {
         // SAFETY: the caller's contract
-        unsafe { set(place, id.map_or(null(), CStr::as_ptr)) };
+        unsafe { set(place, id) };
     }
     0
 }

@@ -4,23 +4,25 @@
 //! carries asynchronous requests, their replies and events. Each one needs a login with user name and password.
 
 use crate::callbacks::dispatch;
-use crate::convert::{EINVAL, ENOMSG, ENOTCONN, EPROTO, UNSUPPORTED, c_text, parse, set, set_with, text, to_c_node};
+use crate::convert::{EINVAL, ENOMSG, ENOTCONN, EPROTO, UNSUPPORTED, parse, text};
 use crate::object::{self, Variant};
 use crate::requests::{client_name, read_command};
+use crate::session::{Outcome, Registration, perform_for_caller, text_of};
 use crate::types::{Cib, Dnotify, connection, state, variant};
 use crate::watch::{Ready, Watch, Watched};
 use capi_ffi::pacemaker::{Output, OutputObject, Remote, entry, log, log_remote, results};
-use core_messages::cib::{
-    COMMAND, CallOptions, CibError, Command, Subscription, call_of, client_id, login, output_of, rc_of,
-    remote_registration,
-};
+use core_messages::cib::call_of;
 use core_types::text::from_bytes;
-use core_xml::{Document, Form};
+use core_xml::Document;
 use glib_sys::{GFALSE, gboolean, gpointer};
 use nix::errno::Errno;
-use pacemaker_client::Address;
+use pacemaker_client::cib::{Address, AddressError, CallOptions, Channel, Command, Mismatch, Reply, Session};
+use pacemaker_client::{
+    CallId,
+    session::{Request, Session as _},
+};
 use std::cell::{Cell, RefCell};
-use std::ffi::{CStr, CString, c_char, c_int, c_uint};
+use std::ffi::{CStr, c_char, c_int, c_uint};
 use std::ptr::null_mut;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -48,7 +50,7 @@ struct RemoteCib {
 struct Link {
     /// The connection. The main loop's source shares it, so that it stays valid if a callback signs off.
     remote: RefCell<Option<Rc<RefCell<Remote>>>>,
-    token: RefCell<Option<CString>>,
+    registration: Registration,
     watch: RefCell<Option<Watch>>,
 }
 
@@ -57,7 +59,7 @@ impl Link {
     fn close(&self) {
         let watch = self.watch.borrow_mut().take();
         drop(watch);
-        self.token.borrow_mut().take();
+        self.registration.clear();
         let remote = self.remote.borrow_mut().take();
         drop(remote);
     }
@@ -67,17 +69,14 @@ impl Link {
         self.remote.borrow().clone().ok_or(ENOTCONN)
     }
 
-    /// Sends a message as compact XML, without waiting for a reply. Every failure is `-ENOTCONN`.
-    fn send(&self, message: &Document) -> Result<(), c_int> {
-        self.send_text(message.text(message.root(), Form::Compact))
-    }
-
-    /// Sends XML text as one message, without waiting for a reply. Every failure is `-ENOTCONN`.
-    fn send_text(&self, text: impl AsRef<[u8]>) -> Result<(), c_int> {
-        let remote = self.remote()?;
+    /// Sends a request. As upstream, libcib ignores a failure here: it shows in the missing reply.
+    fn send(&self, request: &Request) {
         // works in a callback, too: a message is removed from the connection before it is delivered
-        let sent = remote.try_borrow_mut().map_err(|_| ENOTCONN)?.send(text);
-        sent.map_err(|_| ENOTCONN)
+        if let Ok(remote) = self.remote()
+            && let Ok(mut remote) = remote.try_borrow_mut()
+        {
+            let _ignored = remote.send(text_of(request));
+        }
     }
 
     /// Waits for a message. Fails with `-ENOTCONN` if the connection is lost, and `-ENOMSG` after the timeout or for an
@@ -150,26 +149,28 @@ impl RemoteCib {
         let Address { server, user, port, .. } = &self.address;
         let (Some(server), Some(user)) = (server, user) else { return Err(EINVAL) };
         let remote = self.address.connect(log_remote).map_err(|error| {
-            if error.code.standard() == libc::ENOTCONN {
+            if error == AddressError::Unreachable {
                 log!(Info, LOG_IN, "Remote connection to {server}:{port} failed: {}", results::describe(ENOTCONN));
                 return ENOTCONN;
             }
-            log!(Error, LOG_IN, "Session creation for {server}:{port} failed: {}", error.cause.unwrap_or_default());
+            log!(Error, LOG_IN, "Session creation for {server}:{port} failed: {error}");
             // as in the reference
             -1
         })?;
         let fd = remote.fd();
         let remote = Rc::new(RefCell::new(remote));
         *link.remote.borrow_mut() = Some(Rc::clone(&remote));
-        let login = login(user, self.password.borrow().as_deref());
-        // a failure shows in the missing reply
-        let _ignored = link.send_text(login.direct_text());
+
+        let session = Session::new(Channel::Remote);
+        link.send(&session.log_in(user, self.password.borrow().as_deref()));
         let reply = link.receive(LOGIN_TIMEOUT).map_err(|_| EPROTO)?;
-        let token = client_id(&reply).map_err(|kind| {
-            log!(Error, LOG_IN, "Invalid registration message: {kind}");
+        link.registration.complete(session, &reply).map_err(|mismatch| {
+            if let Mismatch::Operation(kind) = mismatch {
+                log!(Error, LOG_IN, "Invalid registration message: {kind}");
+            }
             EPROTO
         })?;
-        *link.token.borrow_mut() = Some(c_text(token.ok_or(EPROTO)?));
+
         let ready: Box<Ready> = Box::new(move |watched| ready(&remote, watched));
         *link.watch.borrow_mut() = Some(Watch::new(cib, fd, ready, on_connection_lost));
         Ok(())
@@ -186,9 +187,8 @@ impl RemoteCib {
         self.close();
         self.log_in(cib, &self.command, discard_late_replies)?;
         self.log_in(cib, &self.events, deliver_events)?;
-        let token = self.events.token.borrow().clone().ok_or(EPROTO)?;
-        // a failure shows in the missing reply to the first request
-        let _ignored = self.command.send(&remote_registration(name, &token.to_string_lossy()));
+
+        self.command.send(&self.events.registration.session().ok_or(EPROTO)?.introduce(name));
         if cfg!(pacemaker_3) {
             // SAFETY: live, by the caller's contract; the registration counts as a call
             unsafe { (*cib).next_call() };
@@ -196,48 +196,54 @@ impl RemoteCib {
         Ok(())
     }
 
-    /// Sends a request with the next call id. Returns the result and output of a synchronous one, or the call id of an
-    /// asynchronous one. With `cib_discard_reply`, returns 0 without waiting.
-    fn perform(&self, cib: &mut Cib, request: &Command) -> Result<(c_int, Option<Document>), c_int> {
-        let call = cib.next_call();
-        let token = self.events.token.borrow().clone().unwrap_or_default();
-        let message = request.document(call, &token.to_string_lossy());
-        if !request.options.contains(CallOptions::SYNC_CALL) {
-            // a failure shows in the missing reply
-            let _ignored = self.events.send(&message);
-            return Ok((if request.options.contains(CallOptions::DISCARD_REPLY) { 0 } else { call }, None));
+    /// Sends a request with the next call id, and waits for the reply to a synchronous one. With `cib_discard_reply`, returns
+    /// 0 without waiting.
+    fn perform(&self, cib: &mut Cib, command: &Command) -> Outcome {
+        let call = CallId(cib.next_call());
+        let is_synchronous = command.options.contains(CallOptions::SYNC_CALL);
+
+        // Requests on both connections have the id of the one for events. A lost connection has none, and sends nothing.
+        let session = self.events.registration.session().unwrap_or_else(|| Rc::new(Session::new(Channel::Remote)));
+        let link = if is_synchronous { &self.command } else { &self.events };
+        link.send(&session.request(call, command));
+
+        if command.options.contains(CallOptions::DISCARD_REPLY) {
+            return Outcome::Code(0);
         }
-        // a failure shows in the missing reply
-        let _ignored = self.command.send(&message);
-        if request.options.contains(CallOptions::DISCARD_REPLY) {
-            return Ok((0, None));
+        if !is_synchronous {
+            return Outcome::Code(call.0);
         }
+
         let timeout = u64::try_from(cib.call_timeout).ok().filter(|seconds| *seconds > 0).unwrap_or(TIMEOUT);
-        let reply = self.await_reply(call, Duration::from_secs(timeout)).inspect_err(|code| match *code {
-            ENOTCONN => log!(Error, PERFORM, "Disconnected while waiting for reply."),
-            _ => log!(Error, PERFORM, "No reply message - empty"),
-        })?;
-        let mut result = rc_of(&reply).unwrap_or(EPROTO);
-        if result == CibError::DiffResync.rc() {
-            result = 0;
+        match self.await_reply(&session, call, Duration::from_secs(timeout)) {
+            Ok(reply) => {
+                if ![0, -libc::EPERM].contains(&reply.rc()) {
+                    log!(Error, PERFORM, "Call failed: {}", results::describe(reply.rc()));
+                }
+                Outcome::Replied(reply)
+            }
+            Err(code) => {
+                match code {
+                    ENOTCONN => log!(Error, PERFORM, "Disconnected while waiting for reply."),
+                    _ => log!(Error, PERFORM, "No reply message - empty"),
+                }
+                Outcome::Code(code)
+            }
         }
-        if result != 0 && result != -libc::EPERM {
-            log!(Error, PERFORM, "Call failed: {}", results::describe(result));
-        }
-        Ok((result, output_of(&reply)))
     }
 
     /// Waits on the command connection for the reply to `call`. Logs and discards other replies. Fails as
     /// [`Link::receive`] does.
-    fn await_reply(&self, call: c_int, timeout: Duration) -> Result<Document, c_int> {
+    fn await_reply(&self, session: &Session, call: CallId, timeout: Duration) -> Result<Reply, c_int> {
         let limit = Instant::now() + timeout;
         loop {
-            let reply = self.command.receive(limit.saturating_duration_since(Instant::now()))?;
-            let id = call_of(&reply).unwrap_or(-1);
-            if id == call {
-                return Ok(reply);
+            let message = self.command.receive(limit.saturating_duration_since(Instant::now()))?;
+            if session.is_reply(call, &message) {
+                return session.read_reply(call, message).map_err(|_| ENOMSG);
             }
-            if id < call || id - WRAP_DISTANCE > call {
+
+            let id = call_of(&message).unwrap_or(-1);
+            if id < call.0 || id - WRAP_DISTANCE > call.0 {
                 log!(Debug, PERFORM, "Received old reply: {id} (wanted {call})");
             } else {
                 log!(Error, PERFORM, "Received a __future__ reply: {id} (wanted {call})");
@@ -278,7 +284,7 @@ fn deliver_events(remote: &RefCell<Remote>, watched: &Watched) -> bool {
             Ok(Some(text)) => {
                 let Some(message) = parse(&text) else { continue };
                 // SAFETY: the `cib_t` is live as long as it is watched
-                unsafe { dispatch(watched.cib(), &message, &|| watched.is_live()) };
+                unsafe { dispatch(watched.cib(), message, &|| watched.is_live()) };
                 if !watched.is_live() {
                     return false;
                 }
@@ -335,7 +341,7 @@ pub(crate) unsafe extern "C-unwind" fn client_ids(
         let Some(own) = RemoteCib::of(cib) else { return EINVAL };
         object::report_ids(
             [for_async, for_sync],
-            [own.events.token.borrow().as_deref(), own.command.token.borrow().as_deref()],
+            [own.events.registration.client_id(), own.command.registration.client_id()],
         )
     }
 }
@@ -440,31 +446,12 @@ unsafe extern "C-unwind" fn cib_remote_perform_op(
     options: c_int,
     user: *const c_char,
 ) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    let Some(own) = (unsafe { RemoteCib::of(cib) }) else { return EINVAL };
-    // SAFETY: of this library
-    if unsafe { (*cib).state } == state::DISCONNECTED {
-        return ENOTCONN;
-    }
-    // SAFETY: null or valid for a write, by the caller's contract
-    unsafe { set(output, null_mut()) };
-    // SAFETY: of this library
-    let user = if cfg!(pacemaker_3) || !unsafe { (*cib).user }.is_null() { user } else { std::ptr::null() };
-    // SAFETY: the caller's contract, passed on
-    let Some(request) = (unsafe { read_command(operation, host, section, data, options, user) }) else {
-        log!(Error, PERFORM, "No operation specified");
-        return EINVAL;
-    };
-    // SAFETY: of this library; none of the caller's callbacks runs meanwhile
-    match own.perform(unsafe { &mut *cib }, &request) {
-        Ok((result, found)) => {
-            if let Some(found) = found {
-                // SAFETY: null or valid for a write, by the caller's contract
-                unsafe { set_with(output, || to_c_node(&found)) };
-            }
-            result
-        }
-        Err(code) => code,
+    // SAFETY: crm/cib/internal.h: a `cib_t`, strings and a node that may be null, and a place for the output
+    unsafe {
+        let Some(own) = RemoteCib::of(cib) else { return EINVAL };
+        let user = if cfg!(pacemaker_3) || !(*cib).user.is_null() { user } else { std::ptr::null() };
+        let command = read_command(operation, host, section, data, options, user);
+        perform_for_caller(cib, PERFORM, command, output, |cib, command| own.perform(cib, command))
     }
 }
 
@@ -519,9 +506,9 @@ pub(crate) unsafe extern "C-unwind" fn register_notification(
 ) -> c_int {
     // SAFETY: the caller's contract, passed on
     let (Some(own), event) = (unsafe { (RemoteCib::of(cib), text(event)) }) else { return EINVAL };
-    let message = Subscription { event: event.as_deref(), enabled }.document(COMMAND);
-    // a failure is not reported, as in the reference
-    let _ignored = own.events.send(&message);
+    if let Some(session) = own.events.registration.session() {
+        own.events.send(&session.subscribe(event.as_deref(), enabled != 0));
+    }
     0
 }
 

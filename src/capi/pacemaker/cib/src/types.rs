@@ -188,7 +188,7 @@ impl Cib {
 
     /// Returns the id for a new request. Ids restart at 1 after an overflow.
     pub(crate) fn next_call(&mut self) -> c_int {
-        self.call_id = self.call_id.checked_add(1).filter(|call| *call > 0).unwrap_or(1);
+        self.call_id = pacemaker_client::CallId(self.call_id).next().0;
         self.call_id
     }
 }

@@ -6,4 +6,5 @@ mod remote;
 
 pub use connection::Connection;
 pub use driver::Driver;
+pub use futures_util::{Stream, StreamExt};
 pub use remote::{Ended, RemoteLink};

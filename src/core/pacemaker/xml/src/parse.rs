@@ -30,6 +30,15 @@ pub struct ParseError {
     pub reason: String,
 }
 
+impl std::str::FromStr for Document {
+    type Err = ParseError;
+
+    /// Parses a text with the default limits.
+    fn from_str(text: &str) -> Result<Document, ParseError> {
+        Document::parse(text, Limits::default())
+    }
+}
+
 impl Document {
     /// Parses a text (`string2xml()`).
     ///

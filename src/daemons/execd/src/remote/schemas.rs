@@ -5,7 +5,7 @@ use core_cib::schema::files_in;
 use core_messages::cib::{CallOptions, Command, Operation};
 use core_types::Level;
 use core_xml::Document;
-use pacemaker_client::CibManager;
+use pacemaker_client::{RequestError, cib::Client};
 use std::{error::Error, fs, os::unix::fs::PermissionsExt, rc::Rc};
 use sys_pacemaker_daemon::Service;
 use sys_xml::{Folder, fetched_schema_folder, schema_folder};
@@ -29,7 +29,12 @@ fn fetch() -> Result<(), Box<dyn Error + Send + Sync>> {
     let mut wanted = Document::new("schema");
     wanted.set_attribute(wanted.root(), "version", Folder::installed(&schema_folder())?.latest_name());
     let command = Command { data: Some(wanted), ..Command::new(Operation::Schemas, CallOptions::SYNC_CALL) };
-    let answer = CibManager::connect_local(&Kind::Remote.name().to_string_lossy())?.perform(&command)?;
+    let ask = || -> Result<_, RequestError> {
+        let reply = Client::connect(&Kind::Remote.name().to_string_lossy())?.call(command)?;
+        reply.check()?;
+        Ok(reply.output())
+    };
+    let answer = ask()?;
     let files = answer.as_ref().map(files_in).unwrap_or_default();
     let folder = fetched_schema_folder();
     let write = || {

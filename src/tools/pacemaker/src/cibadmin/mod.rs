@@ -304,7 +304,7 @@ impl Arguments {
         let seconds =
             self.timeout.as_deref().and_then(leading_integer).and_then(|(seconds, _)| u32::try_from(seconds).ok());
         if let (Cib::Live(manager), Some(seconds @ 1..)) = (&mut cib, seconds) {
-            manager.timeout = Duration::from_secs(seconds.into());
+            manager.set_timeout(Duration::from_secs(seconds.into()));
         }
         Ok(cib)
     }

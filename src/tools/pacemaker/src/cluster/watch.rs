@@ -4,7 +4,7 @@ use super::cib::Cib;
 use core_cib::{Follower, Update};
 use core_xml::Document;
 use nix::errno::Errno;
-use pacemaker_client::RequestError;
+use pacemaker_client::{RequestError, cib::Notification};
 use std::time::Duration;
 
 /// Maximum number of changes that are read at once, so that a busy cluster cannot keep a tool from its other work.
@@ -17,7 +17,7 @@ impl Watch {
     /// Begins to follow a CIB. A file never changes.
     pub(crate) fn begin(cib: &mut Cib) -> Result<Watch, RequestError> {
         if let Cib::Live(manager) = cib {
-            manager.subscribe()?;
+            manager.subscribe(Notification::Diff)?;
         }
         Ok(Watch(Follower::default()))
     }
@@ -32,7 +32,8 @@ impl Watch {
     ) -> Result<bool, RequestError> {
         let Cib::Live(manager) = cib else { return Ok(false) };
         for count in 0..CHANGES_MAX {
-            let Some(notification) = manager.notification(std::mem::take(&mut time))? else { return Ok(count > 0) };
+            let Some(event) = manager.next_event(Some(std::mem::take(&mut time)))? else { return Ok(count > 0) };
+            let Some(notification) = event.into_notification() else { continue };
             observe(&notification);
             // access rules can hide a part from the copy, and a later query has that change
             if self.0.cib().is_some() && self.0.follow(&notification) == Update::Lost {

@@ -16,7 +16,7 @@ use core_messages::{
 use core_status::{NodeIndex, RscId, Status};
 use core_xml::Document;
 use pacemaker_admin::nodes;
-use pacemaker_client::{Address, Daemon};
+use pacemaker_client::{Daemon, cib::Address};
 use std::{collections::HashSet, time::Duration};
 
 /// Maximum number of requests whose replies are not read yet. Upstream's controller drops a client that has too many.

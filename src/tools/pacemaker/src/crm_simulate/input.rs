@@ -1,14 +1,13 @@
 //! Reads CIBs, and upgrades them to a schema that the scheduler knows.
 
 use crate::base::Origin;
+use core_messages::exit;
 use core_cib::schema::{Acceptance, Refusal, Schemas};
-use core_messages::{
-    cib::{self, CallOptions, CibError, Operation},
-    exit,
-    results::Code,
-};
 use core_xml::Document;
-use pacemaker_client::{CibManager, RequestError};
+use pacemaker_client::{
+    RequestError,
+    cib::{Client, Section},
+};
 use std::{
     io,
     path::{Path, PathBuf},
@@ -109,7 +108,6 @@ fn read_live() -> Result<(Document, Origin), InputError> {
     if let Some(path) = selected_file(&mut Vec::new()).filter(pacemaker_client::settings::is_set) {
         return read_file(&path);
     }
-    let query = cib::Command::new(Operation::Query, CallOptions::SYNC_CALL | CallOptions::SCOPE_LOCAL);
-    let cib = CibManager::connect("crm_simulate", drop)?.perform(&query)?;
-    cib.map(|cib| (cib, Origin::default())).ok_or(InputError::Live(Code::from(CibError::NoMessage).into()))
+    let cib = Client::from_environment("crm_simulate", drop).and_then(|mut client| client.query(Section::All));
+    Ok((cib.map_err(RequestError::from)?, Origin::default()))
 }

@@ -61,30 +61,39 @@ pub enum CibError {
     DiffResync,
 }
 
+/// Each error with its errno or legacy code.
+const CODES: [(CibError, i32); 18] = [
+    (CibError::NotPrimary, 1),
+    (CibError::NotFound, 6),
+    (CibError::Denied, 13),
+    (CibError::Exists, 17),
+    (CibError::Invalid, 22),
+    (CibError::NoMessage, 42),
+    (CibError::TimedOut, 62),
+    (CibError::Ambiguous, 76),
+    (CibError::TooLong, 90),
+    (CibError::FeatureSet, 93),
+    (CibError::Unsupported, 95),
+    (CibError::NotConnected, 107),
+    (CibError::Schema, 203),
+    (CibError::Transform, 204),
+    (CibError::OldData, 205),
+    (CibError::DiffFailed, 206),
+    (CibError::DiffResync, 207),
+    (CibError::SchemaUnchanged, 211),
+];
+
 impl CibError {
     /// Returns the number for a reply's `cib_rc`. It is negative, as in libcib's functions.
     #[must_use]
     pub fn rc(self) -> i32 {
-        -match self {
-            CibError::NotPrimary => 1,
-            CibError::NotFound => 6,
-            CibError::Denied => 13,
-            CibError::Exists => 17,
-            CibError::Invalid => 22,
-            CibError::NoMessage => 42,
-            CibError::TimedOut => 62,
-            CibError::Ambiguous => 76,
-            CibError::TooLong => 90,
-            CibError::FeatureSet => 93,
-            CibError::Unsupported => 95,
-            CibError::NotConnected => 107,
-            CibError::Schema => 203,
-            CibError::Transform => 204,
-            CibError::OldData => 205,
-            CibError::DiffFailed => 206,
-            CibError::DiffResync => 207,
-            CibError::SchemaUnchanged => 211,
-        }
+        -CODES.iter().find(|row| row.0 == self).expect("every error has a row").1
+    }
+
+    /// Returns the error with a reply's `cib_rc`; `None` for success and for other errors.
+    #[must_use]
+    pub fn from_rc(rc: i32) -> Option<CibError> {
+        CODES.iter().find(|row| -row.1 == rc).map(|row| row.0)
     }
 }
 

@@ -98,7 +98,11 @@ fn failed(reason: String) -> Result<(), PatchError> {
 
 /// Returns a patchset's format; the default is 1.
 fn format(patchset: &Document) -> i32 {
-    patchset.integer(patchset.root(), "format").unwrap_or(1)
+    format_at(patchset, patchset.root())
+}
+
+fn format_at(document: &Document, patchset: Element) -> i32 {
+    document.integer(patchset, "format").unwrap_or(1)
 }
 
 /// Returns the source and target version of a patchset. Missing fields are 0 (`xml_patch_versions()`).
@@ -110,9 +114,19 @@ pub fn patch_versions(patchset: &Document) -> (Version, Version) {
 /// Returns the source and target version of a patchset. Missing fields are taken from `from` and `to`.
 #[must_use]
 pub fn patch_versions_or(patchset: &Document, from: Version, to: Version) -> (Version, Version) {
+    versions_at(patchset, patchset.root(), from, to)
+}
+
+/// Does the same as [`patch_versions`] for a patchset that is an element of a message.
+#[must_use]
+pub fn patch_versions_in(message: &Document, patchset: Element) -> (Version, Version) {
+    versions_at(message, patchset, Version::default(), Version::default())
+}
+
+fn versions_at(patchset: &Document, top: Element, from: Version, to: Version) -> (Version, Version) {
     let child = |node: Option<Element>, name: &str| patchset.child(node?, Some(name));
-    let root = Some(patchset.root());
-    let [source, target] = match format(patchset) {
+    let root = Some(top);
+    let [source, target] = match format_at(patchset, top) {
         1 => ["diff-removed", "diff-added"].map(|half| {
             let half = child(root, half);
             child(half, "cib").or(half)

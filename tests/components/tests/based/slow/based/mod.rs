@@ -2,6 +2,7 @@
 //! without root or Debian's packages.
 
 mod disk;
+mod examples;
 mod follower;
 mod newer;
 mod power_loss;

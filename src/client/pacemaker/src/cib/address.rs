@@ -1,7 +1,6 @@
 //! The CIB manager of another host, as the environment names it.
 
 use crate::{
-    error::RequestError,
     release::nearest_release,
     remote::{Log, Remote, RemoteError},
     settings::is_set,
@@ -9,23 +8,52 @@ use crate::{
 };
 use core_messages::DAEMON_USER;
 use core_types::{Change, text::to_path};
-use nix::errno::Errno;
-use std::{ffi::CString, fs};
+use std::{ffi::CString, fmt, fs};
 use sys_os::variable;
 
+/// The reason why another host's manager cannot be reached.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum AddressError {
+    /// The address lacks the server or the user.
+    #[error("the address needs a server and a user")]
+    Incomplete,
+    /// The server does not accept a connection.
+    #[error("the server cannot be reached")]
+    Unreachable,
+    /// There is no TLS session, or the crate was built without the feature `tls`.
+    #[error("the TLS handshake has failed")]
+    Handshake,
+    /// A key or certificate cannot be read. The text names the file.
+    #[error("{0}")]
+    Credentials(String),
+}
+
 /// The address of a manager, and the login.
-#[derive(Debug)]
+#[derive(Clone)]
 pub struct Address {
     /// The host's name or address.
     pub server: Option<String>,
     /// A user of that host.
     pub user: Option<String>,
-    /// The user's password; `None` if the user is to be asked.
+    /// The user's password; tools ask for a missing one.
     pub password: Option<String>,
     /// The TCP port. A connection to an invalid one fails.
     pub port: i32,
     /// Whether that port has TLS.
     pub encrypted: bool,
+}
+
+impl fmt::Debug for Address {
+    /// Leaves out the password.
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Address { server, user, port, .. } = self;
+        formatter
+            .debug_struct("Address")
+            .field("server", server)
+            .field("port", port)
+            .field("user", user)
+            .finish_non_exhaustive()
+    }
 }
 
 impl Address {
@@ -44,13 +72,13 @@ impl Address {
     /// Connects with the strongest protection that the environment and the host's release allow.
     ///
     /// # Errors
-    /// `ENOTCONN` if the server cannot be reached, and other codes if TLS fails.
-    pub fn connect(&self, log: Log) -> Result<Remote, RequestError> {
-        let server = self.server.as_deref().ok_or(Errno::EINVAL)?;
+    /// See [`AddressError`]; the log has the details.
+    pub fn connect(&self, log: Log) -> Result<Remote, AddressError> {
+        let server = self.server.as_deref().ok_or(AddressError::Incomplete)?;
         let connect = |security: Security<'_>| {
             Remote::connect(server, self.port, security, log).map_err(|error| match error {
-                RemoteError::Unreachable => Errno::ENOTCONN.into(),
-                RemoteError::TlsFailed => RequestError::because(Errno::EPERM, "the TLS handshake has failed"),
+                RemoteError::Unreachable => AddressError::Unreachable,
+                RemoteError::TlsFailed => AddressError::Handshake,
             })
         };
         if !self.encrypted {
@@ -60,7 +88,7 @@ impl Address {
         #[cfg(feature = "tls")]
         if let Some(files) = sys_tls::Certificates::of_cib_client().filter(|_| release.has(Change::Certificates)) {
             let identity =
-                sys_tls::Identity::read(&files).map_err(|error| RequestError::because(Errno::ENOKEY, error))?;
+                sys_tls::Identity::read(&files).map_err(|error| AddressError::Credentials(error.to_string()))?;
             return connect(Security::Certificate(identity));
         }
         match variable("CIB_key_file").filter(|path| !path.is_empty() && release.has(Change::KeysForCibClients)) {
@@ -74,8 +102,8 @@ impl Address {
 }
 
 /// Reads a file with a key in hexadecimal digits.
-fn read_key(path: &str) -> Result<Vec<u8>, RequestError> {
-    let refuse = |cause: String| RequestError::because(Errno::ENOKEY, format!("{path}: {cause}"));
+fn read_key(path: &str) -> Result<Vec<u8>, AddressError> {
+    let refuse = |cause: String| AddressError::Credentials(format!("{path}: {cause}"));
     let text = fs::read_to_string(to_path(path)).map_err(|error| refuse(error.to_string()))?;
     let digits = text.trim_start_matches('\u{feff}').trim();
     let bytes = (0..digits.len()).step_by(2).map(|at| u8::from_str_radix(digits.get(at..at + 2)?, 16).ok());
