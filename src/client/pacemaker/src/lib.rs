@@ -17,6 +17,7 @@ pub mod cib;
 pub mod cluster;
 mod daemon;
 mod error;
+pub mod executor;
 mod inbox;
 mod release;
 mod remote;

@@ -6,28 +6,21 @@ use crate::{
     sessions::Sessions,
 };
 use core_controller::{ConnectFailure, Greeting, RemoteAction};
-use core_ipc::{StreamDecoder, encode_remote};
-use core_messages::executor::{Command, REMOTE_ID, REMOTE_KIND, Welcome, registration, remote_kind, set_remote_id};
 use core_types::{Change, Level};
-use core_xml::{Document, Limits};
-use std::{
-    cell::{Cell, RefCell},
-    collections::{BTreeMap, VecDeque},
-    ffi::CStr,
-    io,
-    rc::Rc,
-    time::Duration,
+use core_xml::Document;
+use pacemaker_client::{
+    CallId,
+    executor::{self, Command, Incoming, REMOTE_USER, Settings, Timeouts},
+    tokio::{Driver, RemoteLink},
 };
-use sys_pacemaker_daemon::{Ended, RemoteLink, warn_of_expiry};
+use std::{cell::RefCell, collections::BTreeMap, rc::Rc, time::Duration};
+use sys_pacemaker_daemon::warn_of_expiry;
 use sys_tls::{Certificates, Identity, Session, is_refusal, min_prime_bits, priorities};
 use tokio::{
     net::{TcpStream, lookup_host},
     task::{spawn_blocking, spawn_local},
     time::timeout,
 };
-
-/// The user that the key belongs to.
-const USER: &CStr = c"lrmd";
 
 /// A message to a remote node's executor.
 enum Outgoing {
@@ -142,7 +135,7 @@ async fn serve(
 ) {
     let Endpoint { host, port, .. } = &endpoint;
     let result = timeout(limit, connect(&endpoint)).await.unwrap_or_else(|_| Err(temporary_failure("no answer")));
-    let (mut channel, greeting) = match result {
+    let (channel, greeting) = match result {
         Ok(connected) => connected,
         Err(failure) => {
             remotes.forget(&node);
@@ -151,7 +144,9 @@ async fn serve(
             return machine.handle(|controller, now| controller.handle_remote_connected(&node, Err(failure), now));
         }
     };
-    warn_of_expiry(&channel.link, machine.logger());
+    if let Some(link) = channel.driver.link() {
+        warn_of_expiry(link, machine.logger());
+    }
     let text = format!("TLS connection to Pacemaker Remote server {host}:{port} succeeded");
     machine.log(Level::Info, "lrmd_tcp_connect_cb", &text);
     machine.handle(|controller, now| controller.handle_remote_greeting(&node, greeting, now));
@@ -193,7 +188,7 @@ async fn connect(endpoint: &Endpoint) -> Result<(Channel, Greeting), ConnectFail
         None => {
             let key = spawn_blocking(pacemaker_client::find_key).await.map_err(temporary_failure)?.map_err(refused)?;
             RemoteLink::encrypted(stream, |stream| {
-                Session::with_key(stream, USER, &key, &priorities(), min_prime_bits())
+                Session::with_key(stream, REMOTE_USER, &key, &priorities(), min_prime_bits())
             })
         }
     };
@@ -202,126 +197,85 @@ async fn connect(endpoint: &Endpoint) -> Result<(Channel, Greeting), ConnectFail
         true => refused(format!("Key was rejected by service: {error}")),
         false => temporary_failure(error),
     })?;
-    let mut channel = Channel {
-        link,
-        incoming: StreamDecoder::default(),
-        early: VecDeque::new(),
-        token: String::new(),
-        last_id: Cell::new(0),
-        unanswered: RefCell::default(),
-    };
-    let name = format!("pacemaker-remote-{host}:{port}");
-    let id = channel
-        .send(registration(Some(&name), true, sys_pacemaker_daemon::release()))
-        .await
-        .map_err(temporary_failure)?;
-    loop {
-        let message = receive(&channel.link, &mut channel.incoming).await.map_err(temporary_failure)?;
-        if message.integer(message.root(), REMOTE_ID) != Some(id) {
-            channel.early.push_back(message);
-            continue;
-        }
-        let Welcome { client, uptime, start_state, .. } = Welcome::of(&message);
-        return match client {
-            Some(token) => {
-                channel.token = token.to_owned();
-                let uptime = uptime.map(Duration::from_secs);
-                Ok((channel, Greeting { uptime, start_state: start_state.map(str::to_owned) }))
-            }
-            None => Err(temporary_failure("the executor refused the registration")),
-        };
-    }
-}
 
-/// Waits for the next message. Skips invalid ones.
-async fn receive(link: &RemoteLink, incoming: &mut StreamDecoder) -> Result<Document, Ended> {
-    loop {
-        let text = link.receive(incoming).await?;
-        if let Ok(message) = Document::parse(&text, Limits::default()) {
-            return Ok(message);
-        }
+    // The session sets no deadline. The controller has its own for connecting and for each monitor, and a slow node that meets
+    // those must not be fenced.
+    let settings = Settings {
+        timeouts: Timeouts::Fixed(Duration::MAX),
+        is_verbatim: false,
+        is_proxy: true,
+        ..Settings::new(&Settings::remote_name(host, (*port).into()))
+    };
+    let channel =
+        Channel { driver: Driver::remote(link, executor::Session::remote(settings)), unanswered: RefCell::default() };
+
+    match channel.driver.register().await {
+        Ok(executor::Greeting { uptime, start_state, .. }) => Ok((channel, Greeting { uptime, start_state })),
+        Err(executor::Error::Connection(error)) => Err(temporary_failure(channel.describe(&error))),
+        Err(_) => Err(temporary_failure("the executor refused the registration")),
     }
 }
 
 /// A connection to a node's executor.
 struct Channel {
-    link: RemoteLink,
-    incoming: StreamDecoder,
-    /// Notifications that arrived before the reply to the registration.
-    early: VecDeque<Document>,
-    /// Id that the executor assigned.
-    token: String,
-    /// Id of the last request.
-    last_id: Cell<i32>,
-    /// Requests without a reply, with the controller's numbers.
-    unanswered: RefCell<BTreeMap<i32, u32>>,
+    driver: Driver<executor::Session>,
+    /// The controller's numbers for the requests without a reply.
+    unanswered: RefCell<BTreeMap<CallId, u32>>,
 }
 
 impl Channel {
-    /// Returns the id for the next request. Ids count from 1, and start again after `i32::MAX`.
-    fn next_id(&self) -> i32 {
-        self.last_id.set(self.last_id.get().checked_add(1).unwrap_or(1));
-        self.last_id.get()
-    }
-
-    /// Sends a request. Returns the id of its reply.
-    async fn send(&self, message: Document) -> io::Result<i32> {
-        let id = self.next_id();
-        self.send_with_id(message, id).await?;
-        Ok(id)
-    }
-
-    /// Marks a message as a request with this id and sends it. Does not wait for the reply.
-    async fn send_with_id(&self, mut message: Document, id: i32) -> io::Result<()> {
-        set_remote_id(&mut message, id);
-        let text = sys_pacemaker_daemon::message_text(&message);
-        self.link.send(&encode_remote(text, u64::from(id.unsigned_abs()))).await
-    }
-
     /// Sends requests and handles messages until the connection is lost. Returns the reason.
-    async fn serve(&mut self, machine: &Machine, node: &str, outgoing: &Queue<Outgoing>) -> String {
-        for notice in std::mem::take(&mut self.early) {
-            machine.handle(|controller, now| controller.handle_executor_event(Some(node), &notice, now));
-        }
-        let mut incoming = std::mem::take(&mut self.incoming);
-        let send = async {
-            loop {
-                let id = self.next_id();
-                let sent = match outgoing.next().await {
-                    Outgoing::Command(number, command) => {
-                        self.unanswered.borrow_mut().insert(id, number);
-                        self.send_with_id(command.document(&self.token), id).await
-                    }
-                    Outgoing::Message(message) => self.send_with_id(message, id).await,
-                };
-                if let Err(error) = sent {
-                    return error.to_string();
-                }
-            }
+    async fn serve(&self, machine: &Machine, node: &str, outgoing: &Queue<Outgoing>) -> String {
+        let error = tokio::select! {
+            error = self.send_all(machine, outgoing) => error,
+            error = self.receive_all(machine, node) => error,
         };
-        let receive = async {
-            loop {
-                match receive(&self.link, &mut incoming).await {
-                    Ok(message) => self.handle_message(machine, node, &message),
-                    Err(ended) => return ended.to_string(),
+        self.describe(&error)
+    }
+
+    /// Sends the queue's messages in order, without waiting for replies, until that fails.
+    async fn send_all(&self, machine: &Machine, outgoing: &Queue<Outgoing>) -> pacemaker_client::Error {
+        loop {
+            let request = match outgoing.next().await {
+                Outgoing::Command(number, command) => {
+                    let Ok(request) = self.driver.with_session(|session| session.post(&command)) else {
+                        machine.handle(|controller, now| controller.handle_executor_reply(number, None, now));
+                        continue;
+                    };
+                    self.unanswered.borrow_mut().insert(request.call, number);
+                    request
                 }
+                Outgoing::Message(message) => self.driver.with_session(|session| session.relay(message)),
+            };
+
+            if let Err(error) = self.driver.send(request).await {
+                return error;
             }
-        };
-        tokio::select! {
-            reason = send => reason,
-            reason = receive => reason,
         }
     }
 
-    /// Passes a notification or the result in a reply to the controller. Drops replies that no request waits for.
-    fn handle_message(&self, machine: &Machine, node: &str, message: &Document) {
-        let root = message.root();
-        if message.attribute(root, REMOTE_KIND) == Some(remote_kind::NOTIFICATION) {
-            return machine.handle(|controller, now| controller.handle_executor_event(Some(node), message, now));
+    /// Passes notifications and replies to the controller in the order of their arrival, until the connection is lost.
+    async fn receive_all(&self, machine: &Machine, node: &str) -> pacemaker_client::Error {
+        loop {
+            match self.driver.next_event().await {
+                Ok(Incoming::Event(event)) => {
+                    let notice = event.notice().message();
+                    machine.handle(|controller, now| controller.handle_executor_event(Some(node), notice, now));
+                }
+                Ok(Incoming::Reply(call, reply)) => {
+                    // the acknowledgement of a relayed message has no number
+                    let Some(number) = self.unanswered.borrow_mut().remove(&call) else { continue };
+                    machine.handle(|controller, now| controller.handle_executor_reply(number, Some(&reply), now));
+                }
+                // unanswered requests are reported together with the loss
+                Ok(Incoming::Unanswered(_) | Incoming::Outdated { .. } | Incoming::Unknown(_)) => {}
+                Err(error) => return error,
+            }
         }
-        let answered = message.integer(root, REMOTE_ID).and_then(|id| self.unanswered.borrow_mut().remove(&id));
-        if let Some(number) = answered {
-            machine.handle(|controller, now| controller.handle_executor_reply(number, Some(message), now));
-        }
+    }
+
+    /// Returns why the connection has failed, for the log and for the exit reason of its operation.
+    fn describe(&self, error: &pacemaker_client::Error) -> String {
+        self.driver.link_failure().map_or_else(|| error.to_string(), str::to_owned)
     }
 }

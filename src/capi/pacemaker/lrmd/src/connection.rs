@@ -1,16 +1,21 @@
-//! A connection to an executor: sends requests, returns their replies and passes notifications to callbacks.
+//! A connection to an executor: joins a session of `pacemaker_client` with a transport, converts its errors to C's, and passes its
+//! events to callbacks. The session is only borrowed for single steps, and never while a transport waits or a callback runs.
 
 use crate::events;
 use crate::types::{Event, EventCallback, Lrmd, ProxyCallback};
 use capi_ffi::pacemaker::{log, results};
-use core_messages::executor::{Command, Operation, Welcome, is_relayed, protocol_version, rc_of, registration};
+use core_messages::executor::rc_of;
 use core_types::Release;
 use core_xml::{Document, Form};
+use pacemaker_client::CallId;
+use pacemaker_client::executor::{self, Command, Incoming, RegistrationError, Session, Settings, Timeouts};
+use pacemaker_client::session::{Request, Session as _};
 use std::cell::{Cell, RefCell};
 use std::ffi::{CStr, CString, c_int, c_void};
 use std::os::fd::RawFd;
 use std::ptr::null_mut;
 use std::rc::Rc;
+use std::time::Instant;
 use sys_xml::node;
 
 pub(crate) const EINVAL: c_int = -libc::EINVAL;
@@ -19,7 +24,7 @@ pub(crate) const ENOMSG: c_int = -libc::ENOMSG;
 const EPROTO: c_int = -libc::EPROTO;
 const ECOMM: c_int = -libc::ECOMM;
 
-/// A transport to an executor: local IPC or TLS. `connection` is always the connection that owns the transport.
+/// Moves the messages of a session, over local IPC or TLS. `connection` is always the connection that owns the transport.
 pub(crate) trait Transport {
     /// Returns whether the executor runs on this host.
     fn is_local(&self) -> bool;
@@ -37,12 +42,12 @@ pub(crate) trait Transport {
     /// Disconnects. An event reports it if the main loop handled events.
     fn disconnect(&self, connection: &Connection);
     /// Sends a message without waiting for its reply. Returns a number that is not negative.
-    fn post(&self, connection: &Connection, message: &Document) -> Result<c_int, c_int>;
-    /// Sends a message and waits for its reply. `timeout` is in milliseconds; its special values depend on the transport.
-    fn call(self: Rc<Self>, connection: &Rc<Connection>, message: &Document, timeout: c_int)
+    fn post(&self, connection: &Connection, request: Request) -> Result<c_int, c_int>;
+    /// Sends a request and waits for its reply. `requested` is the caller's timeout in milliseconds, for the log.
+    fn call(self: Rc<Self>, connection: &Rc<Connection>, request: Request, requested: c_int)
     -> Result<Document, c_int>;
     /// Returns a positive number if an event is waiting, for callers without a main loop.
-    fn poll(&self) -> c_int;
+    fn poll(&self, connection: &Connection) -> c_int;
     /// Handles all waiting events.
     fn dispatch(&self, connection: &Connection);
 }
@@ -53,8 +58,8 @@ pub(crate) struct Connection {
     handle: Cell<*mut Lrmd>,
     pub(crate) callback: Cell<Option<EventCallback>>,
     pub(crate) proxy: Cell<Option<(ProxyCallback, *mut c_void)>>,
-    /// The client id that the executor assigned at registration.
-    token: RefCell<Option<String>>,
+    /// Each registration starts a new one.
+    session: RefCell<Session>,
     /// The remote node's name in the cluster.
     remote_name: Option<CString>,
     transport: Rc<dyn Transport>,
@@ -67,7 +72,7 @@ impl Connection {
             handle: Cell::new(handle),
             callback: Cell::default(),
             proxy: Cell::default(),
-            token: RefCell::default(),
+            session: RefCell::new(new_session(&*transport, None, false)),
             remote_name,
             transport,
         }
@@ -115,7 +120,7 @@ impl Connection {
 
     /// Returns a positive number if an event is waiting, for callers without a main loop.
     pub(crate) fn poll(&self) -> c_int {
-        self.transport.poll()
+        self.transport.poll(self)
     }
 
     /// Handles all waiting events, for callers without a main loop.
@@ -134,18 +139,28 @@ impl Connection {
         }
     }
 
-    /// Passes a notification of the executor to the callbacks.
-    pub(crate) fn handle_notification(&self, notice: &Document) {
-        if is_relayed(notice) {
-            self.relay(notice);
+    /// Returns whether a message from a remote executor is the reply to a call.
+    pub(crate) fn is_reply(&self, call: CallId, message: &Document) -> bool {
+        self.session.borrow().is_reply(call, message)
+    }
+
+    /// Passes any other message to the session, and returns what it is.
+    pub(crate) fn interpret(&self, message: Document) -> Option<Incoming> {
+        self.session.borrow_mut().handle_message(message, Instant::now())
+    }
+
+    /// Passes an event of the executor to the callbacks.
+    pub(crate) fn deliver(&self, event: &executor::Event) {
+        if let executor::Event::Relayed(notice) = event {
+            self.call_proxy(notice.message());
         } else if let Some(callback) = self.callback.get() {
             // SAFETY: the caller's function
-            unsafe { events::report(callback, self.remote_name(), notice) };
+            unsafe { events::report(callback, self.remote_name(), event) };
         }
     }
 
     /// Passes a message of a remote node's client to the proxy callback.
-    fn relay(&self, notice: &Document) {
+    fn call_proxy(&self, notice: &Document) {
         let (Some((callback, data)), false) = (self.proxy.get(), self.handle().is_null()) else { return };
         let Some(created) = node::create(notice) else { return };
         let (handle, message) = (self.handle(), created.as_ptr());
@@ -155,21 +170,23 @@ impl Connection {
         unsafe { node::free(message) };
     }
 
-    /// Sends a message and waits for its reply, as [`Transport::call`].
-    fn exchange(self: &Rc<Self>, message: &Document, timeout: c_int) -> Result<Document, c_int> {
-        Rc::clone(&self.transport).call(self, message, timeout)
+    /// Sends a proxy's message without waiting for its reply. Returns a number that is not negative.
+    pub(crate) fn relay(&self, message: Document) -> Result<c_int, c_int> {
+        let request = self.session.borrow_mut().relay(message);
+        self.post(request)
     }
 
-    /// Sends a message without waiting for its reply.
-    pub(crate) fn post(&self, message: &Document) -> Result<c_int, c_int> {
-        self.transport.post(self, message)
+    /// Sends a request without waiting. The session expects no reply to one that was not sent.
+    fn post(&self, request: Request) -> Result<c_int, c_int> {
+        let call = request.call;
+        self.transport.post(self, request).inspect_err(|_| self.session.borrow_mut().cancel(call))
     }
 
     /// Sends a request. Returns the result in its reply, and the reply.
     pub(crate) fn request(self: &Rc<Self>, command: &Command) -> Result<(c_int, Document), c_int> {
         const FUNCTION: &CStr = c"lrmd_send_command";
-        let message = self.build_message(command)?;
-        let received = self.exchange(&message, command.timeout());
+        let request = self.make_request(|session| session.request(command))?;
+        let received = Rc::clone(&self.transport).call(self, request, command.timeout());
         self.log_disconnection();
         let reply = received.inspect_err(|code| {
             if *code != ENOMSG {
@@ -198,18 +215,23 @@ impl Connection {
         if self.is_local() {
             return self.request_result(request);
         }
-        let sent = self.build_message(request).and_then(|message| self.post(&message));
+        let sent = self.make_request(|session| session.post(request)).and_then(|request| self.post(request));
         self.log_disconnection();
         sent.unwrap_or_else(|code| code)
     }
 
-    /// Returns a request's XML with this client's id. Fails with `-ENOTCONN` without a connection, and `-EINVAL` before
-    /// the registration.
-    fn build_message(&self, request: &Command) -> Result<Document, c_int> {
+    /// Lets the session make a request. Fails with `-ENOTCONN` without a connection, and `-EINVAL` before the registration.
+    fn make_request(
+        &self,
+        make: impl FnOnce(&mut Session) -> Result<Request, pacemaker_client::Error>,
+    ) -> Result<Request, c_int> {
         if !self.is_connected() {
             return Err(ENOTCONN);
         }
-        self.token.borrow().as_deref().map(|token| request.document(token)).ok_or(EINVAL)
+        make(&mut self.session.borrow_mut()).map_err(|error| match error {
+            pacemaker_client::Error::Busy => -libc::ENOBUFS,
+            _ => EINVAL,
+        })
     }
 
     /// Logs an error if the connection is lost, and does nothing otherwise.
@@ -222,9 +244,12 @@ impl Connection {
     /// Registers with the executor, which replies with a client id. Disconnects if that fails.
     pub(crate) fn register(self: &Rc<Self>, name: Option<&str>) -> Result<(), c_int> {
         const FUNCTION: &CStr = c"lrmd_handshake";
-        let message = registration(name, self.proxy.get().is_some(), own_release());
-        let registered = match self.exchange(&message, -1) {
-            Ok(reply) => client_id(&reply),
+        let mut session = new_session(&*self.transport, name, self.proxy.get().is_some());
+        let hello = session.register();
+        self.session.replace(session);
+
+        let registered = match Rc::clone(&self.transport).call(self, hello, -1) {
+            Ok(reply) => self.read_welcome(&reply),
             Err(ENOMSG) => {
                 log!(Error, FUNCTION, "Did not receive registration reply");
                 Err(EPROTO)
@@ -235,16 +260,19 @@ impl Connection {
                 Err(ECOMM)
             }
         };
-        match registered {
-            Ok(token) => {
-                *self.token.borrow_mut() = Some(token);
-                Ok(())
-            }
-            Err(code) => {
-                self.disconnect();
-                Err(code)
-            }
+        registered.inspect_err(|_| self.disconnect())
+    }
+
+    /// Passes the reply to the registration to the session. Logs why it is not accepted, and then returns `-EPROTO`.
+    fn read_welcome(&self, reply: &Document) -> Result<(), c_int> {
+        const FUNCTION: &CStr = c"lrmd_handshake";
+        let Err(error) = self.session.borrow_mut().read_welcome(reply) else { return Ok(()) };
+
+        log!(Error, FUNCTION, "{error}");
+        if !matches!(error, RegistrationError::Incompatible { .. }) {
+            log!(Error, FUNCTION, "Bad reply: {}", reply.text(reply.root(), Form::Compact));
         }
+        Err(EPROTO)
     }
 
     /// Connects and registers. With a null `fd`, the main loop handles events. Otherwise, `fd` receives the descriptor, and the
@@ -265,7 +293,7 @@ impl Connection {
         Rc::clone(&self.transport).connect_async(self, name, timeout)
     }
 
-    /// Closes the transport and clears the client id. An event reports it if the main loop handled events.
+    /// Closes the transport and ends the session. An event reports it if the main loop handled events.
     pub(crate) fn disconnect(&self) {
         let (kind, name) = if self.is_local() {
             ("IPC", "local".into())
@@ -274,7 +302,7 @@ impl Connection {
         };
         log!(Info, c"lrmd_api_disconnect", "Disconnecting {kind} {name} executor connection");
         self.transport.disconnect(self);
-        self.token.borrow_mut().take();
+        self.session.borrow_mut().handle_disconnect();
     }
 }
 
@@ -284,26 +312,19 @@ fn own_release() -> Release {
     if cfg!(pacemaker_3) { pacemaker_client::nearest_release() } else { Release::OLDEST }
 }
 
-/// Returns the client id in the reply to a registration. Logs and returns `-EPROTO` if the protocol versions differ or
-/// the reply is invalid.
-fn client_id(reply: &Document) -> Result<String, c_int> {
-    const FUNCTION: &CStr = c"lrmd_handshake";
-    let Welcome { rc, operation, version, client, .. } = Welcome::of(reply);
-    let log_reply = || log!(Error, FUNCTION, "Bad reply: {}", reply.text(reply.root(), Form::Compact));
-    if rc == Some(EPROTO) {
-        let version = version.unwrap_or("(null)");
-        let own = protocol_version(own_release());
-        log!(Error, FUNCTION, "Executor protocol version mismatch between client ({own}) and server ({version})");
-        return Err(EPROTO);
+/// Creates the session for a transport.
+fn new_session(transport: &dyn Transport, name: Option<&str>, is_proxy: bool) -> Session {
+    let settings = |timeouts| Settings {
+        name: name.map(str::to_owned),
+        release: own_release(),
+        timeouts,
+        is_verbatim: true,
+        is_proxy,
+        wants_inheritance: false,
+    };
+    if transport.is_local() {
+        Session::local(settings(Timeouts::LibraryLocal))
+    } else {
+        Session::remote(settings(Timeouts::LibraryRemote))
     }
-    if !operation.is_some_and(|operation| operation.eq_ignore_ascii_case(Operation::SignOn.name())) {
-        log!(Error, FUNCTION, "Invalid registration message: {}", operation.unwrap_or("(null)"));
-        log_reply();
-        return Err(EPROTO);
-    }
-    client.map(str::to_owned).ok_or_else(|| {
-        log!(Error, FUNCTION, "No registration token provided");
-        log_reply();
-        EPROTO
-    })
 }

@@ -2,9 +2,10 @@
 
 use crate::types::{Event, EventCallback, EventTime, event};
 use capi_ffi::pacemaker::{allocate, c_text, copy, entry, free, insert, malloc_text, table};
-use core_messages::executor::{self as messages, Operation, ResultNotice};
+use core_messages::executor::ResultNotice;
 use core_xml::Document;
 use glib_sys::{GHashTable, gpointer};
+use pacemaker_client::executor;
 use std::ffi::{CStr, CString, c_char, c_int, c_uint};
 use std::ptr::null_mut;
 
@@ -29,14 +30,14 @@ fn parameters(notice: &Document) -> *mut GHashTable {
     table
 }
 
-/// Returns the `enum lrmd_callback_event` for a notification's operation, or `None` if it has no event.
-fn kind_of(operation: Operation) -> Option<u32> {
-    Some(match operation {
-        Operation::Register => event::REGISTER,
-        Operation::Unregister => event::UNREGISTER,
-        Operation::Execute => event::EXEC_COMPLETE,
-        Operation::NewClient => event::NEW_CLIENT,
-        Operation::Poke => event::POKE,
+/// Returns the `enum lrmd_callback_event` for an event, or `None` if C has none.
+fn kind_of(received: &executor::Event) -> Option<u32> {
+    Some(match received {
+        executor::Event::Registered(_) => event::REGISTER,
+        executor::Event::Unregistered(_) => event::UNREGISTER,
+        executor::Event::Finished(_) => event::EXEC_COMPLETE,
+        executor::Event::NewClient(_) => event::NEW_CLIENT,
+        executor::Event::Poked(_) => event::POKE,
         _ => return None,
     })
 }
@@ -46,21 +47,22 @@ fn to_duration(milliseconds: i32) -> c_uint {
     if cfg!(pacemaker_3) { milliseconds.max(0) } else { milliseconds }.cast_unsigned()
 }
 
-/// Calls a callback with the event that a notification describes. Ignores unknown notifications.
+/// Calls a callback with an event of the executor. Ignores those that C does not have.
 ///
 /// # Safety
 /// The callback is a function that the caller set for this connection.
-pub(crate) unsafe fn report(callback: EventCallback, remote_name: Option<&CStr>, notice: &Document) {
-    let Some(common) = messages::Event::of(notice) else { return };
-    let Some(kind) = kind_of(common.operation) else { return };
+pub(crate) unsafe fn report(callback: EventCallback, remote_name: Option<&CStr>, received: &executor::Event) {
+    let Some(kind) = kind_of(received) else { return };
+    let common = received.notice();
+    let notice = common.message();
     let is_result = kind == event::EXEC_COMPLETE;
     let result = if is_result { ResultNotice::of(notice) } else { ResultNotice::default() };
     // these live until the callback has returned
-    let texts: [Option<CString>; 3] = [common.resource, result.action, result.user_data].map(|text| text.map(c_text));
+    let texts: [Option<CString>; 3] = [common.resource(), result.action, result.user_data].map(|text| text.map(c_text));
     let [resource, action, user_data] =
         texts.each_ref().map(|text| text.as_ref().map_or(null_mut(), |text| text.as_ptr().cast_mut()));
     let mut event = Event::new(kind, remote_name);
-    event.call_id = common.call;
+    event.call_id = common.call().0;
     event.resource = resource;
     if is_result {
         event.timeout = result.timeout;

@@ -1,7 +1,7 @@
 //! `liblrmd.so.28` and `liblrmd.so.52`: the client library of the executor, for C programs.
 //!
-//! Counterpart: `lib/lrmd` (2.1.5 and 3.0.0). Requests and notifications are documents of `core_xml`. `capi_ffi::pacemaker` connects to the local
-//! executor and, over TLS, to remote ones (pacemaker-remoted). Pacemaker's other libraries are used, too. libcrmcommon relays
+//! Counterpart: `lib/lrmd` (2.1.5 and 3.0.0). The protocol is in `pacemaker_client::executor`. This crate moves its messages to the
+//! local executor and, over TLS, to remote ones (pacemaker-remoted), with or without GLib's main loop. libcrmcommon relays
 //! connections and formats the tools' output. libcrmservice and libstonithd list this host's agents.
 //!
 //! As in the reference, only one thread at a time may use the library. A callback may delete the connection that its event

@@ -5,14 +5,13 @@ use crate::types::event;
 use capi_ffi::pacemaker::{Ipc, Watch, Watched, dispatch_events, log, parse};
 use core_messages::executor;
 use core_xml::Document;
+use pacemaker_client::executor::Incoming;
+use pacemaker_client::session::Request;
 use std::cell::{Cell, RefCell};
 use std::ffi::c_int;
 use std::os::fd::RawFd;
 use std::rc::Rc;
 use std::time::Duration;
-
-/// Timeout for a request that has none of its own.
-const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The connection of an `lrmd_t` to the local executor.
 #[derive(Default)]
@@ -47,18 +46,15 @@ impl Watched for Listener {
 fn handle_event(connection: &Connection, text: &str) {
     if connection.callback.get().is_some()
         && let Some(notice) = parse(text)
+        && let Some(Incoming::Event(event)) = connection.interpret(notice)
     {
-        connection.handle_notification(&notice);
+        connection.deliver(&event);
     }
 }
 
-/// Converts a timeout in milliseconds. 0 stands for the default, a negative value for no limit.
-fn to_timeout(milliseconds: c_int) -> Option<Duration> {
-    match u64::try_from(milliseconds) {
-        Ok(0) => Some(TIMEOUT),
-        Ok(milliseconds) => Some(Duration::from_millis(milliseconds)),
-        Err(_) => None,
-    }
+/// Returns a request's timeout; `None` if it has no limit.
+fn timeout_of(request: &Request) -> Option<Duration> {
+    (request.timeout != Duration::MAX).then_some(request.timeout)
 }
 
 impl Local {
@@ -80,19 +76,21 @@ impl Transport for Local {
     fn call(
         self: Rc<Self>,
         _connection: &Rc<Connection>,
-        message: &Document,
-        timeout: c_int,
+        request: Request,
+        _requested: c_int,
     ) -> Result<Document, c_int> {
         let ipc = self.ipc().ok_or(ENOTCONN)?;
-        let reply = ipc.call(&message.direct_text(), to_timeout(timeout));
+        let timeout = timeout_of(&request);
+        let reply = ipc.call(&request.into_text(), timeout);
         parse(&reply.map_err(|errno| -(errno as c_int))?).ok_or(ENOMSG)
     }
 
     /// Returns the message's size with its header.
-    fn post(&self, _connection: &Connection, message: &Document) -> Result<c_int, c_int> {
+    fn post(&self, _connection: &Connection, request: Request) -> Result<c_int, c_int> {
         let ipc = self.ipc().ok_or(ENOTCONN)?;
-        let text = message.direct_text();
-        let sent = ipc.send(&text, Some(TIMEOUT));
+        let timeout = timeout_of(&request);
+        let text = request.into_text();
+        let sent = ipc.send(&text, timeout);
         sent.map_err(|errno| -(errno as c_int))?;
         Ok(c_int::try_from(capi_ffi::pacemaker::HEADER_SIZE + text.len() + 1).unwrap_or(c_int::MAX))
     }
@@ -142,14 +140,14 @@ impl Transport for Local {
         }
     }
 
-    fn poll(&self) -> c_int {
+    fn poll(&self, _connection: &Connection) -> c_int {
         let Some(ipc) = self.ipc() else { return ENOTCONN };
         ipc.has_event().map_or_else(|errno| -(errno as c_int), c_int::from)
     }
 
     fn dispatch(&self, connection: &Connection) {
         let live = Cell::new(true);
-        while !capi_ffi::pacemaker::is_unwinding() && self.poll() > 0 {
+        while !capi_ffi::pacemaker::is_unwinding() && self.poll(connection) > 0 {
             let Some(ipc) = self.ipc() else { return };
             if !dispatch_events(&ipc, &|| live.get(), |text| handle_event(connection, text)) {
                 return;

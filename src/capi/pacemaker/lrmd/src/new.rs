@@ -173,5 +173,5 @@ unsafe extern "C-unwind" fn lrmd_internal_proxy_send(lrmd: *mut Lrmd, message: *
         sys_xml::node::set_attribute(message, RELAY.0, Some(RELAY.1));
         sys_xml::node::read(message)
     };
-    document.map_or(EINVAL, |document| connection.post(&document).unwrap_or_else(|code| code))
+    document.map_or(EINVAL, |document| connection.relay(document).unwrap_or_else(|code| code))
 }

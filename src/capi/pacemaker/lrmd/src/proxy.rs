@@ -72,7 +72,7 @@ unsafe fn send_to_remote(lrmd: *mut Lrmd, message: ProxyMessage<'_>) {
     // SAFETY: null or of this library, by the caller's contract
     if let Some(connection) = unsafe { Connection::of(lrmd) } {
         // a lost connection is reported with an event
-        let _ignored = connection.post(&message.document());
+        let _ignored = connection.relay(message.document());
     }
 }
 

@@ -7,13 +7,14 @@ use crate::connection::{Connection, ENOMSG, ENOTCONN, Transport};
 use crate::key;
 use crate::types::event;
 use capi_ffi::pacemaker::{
-    Remote as Session, RemoteError, Security, Watch, Watched, c_callback, guarded, log, log_remote, parse, results,
+    Remote as Stream, RemoteError, Security, Watch, Watched, c_callback, guarded, log, log_remote, parse, results,
 };
-use core_messages::executor::{REMOTE_ID, REMOTE_KIND, call_of, remote_kind, set_remote_id};
 use core_types::Change;
 use core_xml::Document;
 use glib_sys::{GFALSE, gboolean, gpointer};
-use pacemaker_client::{Connect, connect_tcp, nearest_release};
+use pacemaker_client::executor::{Incoming, REMOTE_USER, Settings};
+use pacemaker_client::session::Request;
+use pacemaker_client::{CallId, Connect, connect_tcp, nearest_release};
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::ffi::{CStr, CString, c_int, c_uint};
@@ -21,31 +22,24 @@ use std::net::TcpStream;
 use std::os::fd::RawFd;
 use std::rc::Rc;
 use std::sync::Once;
-use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::{Duration, Instant};
 use sys_tls::{Certificates, Identity};
 
-/// The TLS identity of this client (`DEFAULT_REMOTE_USERNAME`).
-const USER: &CStr = c"lrmd";
-/// Longest time to wait for a reply, in milliseconds.
-const TIMEOUT: c_int = 10_000;
 /// Maximum number of notifications that wait during a synchronous call. Further ones are dropped and logged.
 const PENDING_MAX: usize = 10_000;
 
-/// A session that stays valid if a callback disconnects.
-type Shared = Rc<RefCell<Session>>;
+/// A stream that stays valid if a callback disconnects.
+type Shared = Rc<RefCell<Stream>>;
 
 /// The connection of an `lrmd_t` to a remote executor.
 pub(crate) struct Remote {
     server: CString,
     port: c_int,
-    session: RefCell<Option<Shared>>,
+    stream: RefCell<Option<Shared>>,
     watch: RefCell<Option<Watch>>,
     /// The TCP connection while `connect_async()` makes it.
     attempt: RefCell<Option<Connecting>>,
-    /// Number of replies that will arrive for requests sent without waiting.
-    unclaimed_replies: Cell<u32>,
-    pending: RefCell<VecDeque<Document>>,
+    pending: RefCell<VecDeque<Incoming>>,
     /// The main loop's source that handles `pending` in the next iteration.
     dispatch_source: Cell<c_uint>,
 }
@@ -69,20 +63,6 @@ impl Watched for Listener {
     }
 }
 
-/// The id of the last message of any connection.
-static LAST: AtomicI32 = AtomicI32::new(0);
-
-/// Returns the id for the next message. All connections share the counter, which restarts at 1 after an overflow.
-fn next_id() -> c_int {
-    let next = |last: i32| Some(last.checked_add(1).unwrap_or(1));
-    LAST.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next).map_or(1, |last| last.checked_add(1).unwrap_or(1))
-}
-
-/// Returns whether a remote message has this type, such as reply or notification, ignoring case.
-fn is_kind(message: &Document, kind: &str) -> bool {
-    message.attribute(message.root(), REMOTE_KIND).is_some_and(|own| own.eq_ignore_ascii_case(kind))
-}
-
 /// Makes writing to a lost connection fail instead of ending the process. Callers of the reference rely on that. Only the first
 /// call in a process does anything.
 fn ignore_sigpipe() {
@@ -93,18 +73,18 @@ fn ignore_sigpipe() {
 
 /// Does the TLS handshake: with certificates if the release knows them and they are configured, else with the shared key. An error
 /// is a negative errno.
-fn protect(stream: TcpStream) -> Result<Session, c_int> {
-    let session = match Certificates::of_cib_client().filter(|_| nearest_release().has(Change::Certificates)) {
+fn protect(socket: TcpStream) -> Result<Stream, c_int> {
+    let stream = match Certificates::of_cib_client().filter(|_| nearest_release().has(Change::Certificates)) {
         Some(files) => {
             let identity = Identity::read(&files).map_err(|error| {
                 log!(Error, c"pcmk__init_tls", "{error}");
                 -libc::ENODATA
             })?;
-            Session::over(stream, Security::Certificate(identity), log_remote)
+            Stream::over(socket, Security::Certificate(identity), log_remote)
         }
-        None => Session::over(stream, Security::Key(USER, &key::load_key().map_err(|code| -code)?), log_remote),
+        None => Stream::over(socket, Security::Key(REMOTE_USER, &key::load_key().map_err(|code| -code)?), log_remote),
     };
-    session.map_err(|error| match error {
+    stream.map_err(|error| match error {
         RemoteError::Unreachable => ENOTCONN,
         RemoteError::TlsFailed => -libc::EKEYREJECTED,
     })
@@ -139,10 +119,9 @@ impl Remote {
         Remote {
             server,
             port,
-            session: RefCell::default(),
+            stream: RefCell::default(),
             watch: RefCell::default(),
             attempt: RefCell::default(),
-            unclaimed_replies: Cell::default(),
             pending: RefCell::default(),
             dispatch_source: Cell::default(),
         }
@@ -153,9 +132,9 @@ impl Remote {
         Listener { remote: Rc::clone(self), connection: Rc::clone(connection) }
     }
 
-    /// Returns a shared reference to the TLS session, or `None` while disconnected.
-    fn session(&self) -> Option<Shared> {
-        self.session.borrow().clone()
+    /// Returns a shared reference to the TLS stream, or `None` while disconnected.
+    fn stream(&self) -> Option<Shared> {
+        self.stream.borrow().clone()
     }
 
     /// Stops connecting. No event reports it.
@@ -163,30 +142,30 @@ impl Remote {
         drop(self.attempt.take());
     }
 
-    /// Returns `server:port` for log lines and the client's name.
+    /// Returns `server:port` for log lines.
     fn address(&self) -> String {
         format!("{}:{}", self.server.to_string_lossy(), self.port)
     }
 
-    /// Drops the session and reports the disconnection with an event.
+    /// Drops the stream and reports the disconnection with an event.
     fn report_disconnection(&self, connection: &Connection) {
         log!(Info, c"lrmd_tls_connection_destroy", "TLS connection destroyed");
-        self.drop_session();
+        self.drop_stream();
         connection.report_event(event::DISCONNECT, 0);
     }
 
-    /// Drops the TLS session and the queued notifications, and cancels their dispatch. No event reports it.
-    fn drop_session(&self) {
+    /// Drops the TLS stream and the queued notifications, and cancels their dispatch. No event reports it.
+    fn drop_stream(&self) {
         let source = self.dispatch_source.take();
         if source != 0 {
             // SAFETY: g_source_remove(): a source that has not run yet
             unsafe { glib_sys::g_source_remove(source) };
         }
-        let (session, pending) = (self.session.borrow_mut().take(), self.pending.take());
-        drop((session, pending));
+        let (stream, pending) = (self.stream.borrow_mut().take(), self.pending.take());
+        drop((stream, pending));
     }
 
-    /// Adds the session's descriptor to the main loop, in place of an earlier one.
+    /// Adds the stream's descriptor to the main loop, in place of an earlier one.
     fn watch(self: &Rc<Self>, connection: &Rc<Connection>, fd: RawFd) {
         *self.watch.borrow_mut() = Some(Watch::new(fd, Rc::new(self.listener(connection))));
     }
@@ -201,12 +180,12 @@ impl Remote {
         })
     }
 
-    /// Starts a TLS session over a connected socket, and returns the descriptor. After a failure,
+    /// Starts TLS over a connected socket, and returns the descriptor. After a failure,
     /// reports a disconnection and returns a negative errno.
-    fn start_tls_session(&self, connection: &Connection, mode: Connect, stream: TcpStream) -> Result<RawFd, c_int> {
+    fn start_tls(&self, connection: &Connection, mode: Connect, socket: TcpStream) -> Result<RawFd, c_int> {
         let function = if mode == Connect::Wait { c"lrmd_tls_connect" } else { c"lrmd_tcp_connect_cb" };
         let address = self.address();
-        let session = protect(stream).inspect_err(|code| {
+        let stream = protect(socket).inspect_err(|code| {
             let reason = results::describe(*code);
             log!(Error, function, "TLS session with Pacemaker Remote server {address} failed: {reason}");
             if is_reported_early(*code) {
@@ -215,12 +194,12 @@ impl Remote {
             self.report_disconnection(connection);
         })?;
         log!(Info, function, "TLS connection to Pacemaker Remote server {address} succeeded");
-        let fd = session.fd();
-        *self.session.borrow_mut() = Some(Rc::new(RefCell::new(session)));
+        let fd = stream.fd();
+        *self.stream.borrow_mut() = Some(Rc::new(RefCell::new(stream)));
         Ok(fd)
     }
 
-    /// Completes an asynchronous connection: creates the session and registers.
+    /// Completes an asynchronous connection: creates the stream and registers.
     fn finish_connect(self: &Rc<Self>, connection: &Rc<Connection>, attempt: Connecting) -> Result<(), c_int> {
         const FUNCTION: &CStr = c"lrmd_tcp_connect_cb";
         let stream = attempt.finish().map_err(|errno| {
@@ -229,19 +208,16 @@ impl Remote {
             log!(Info, FUNCTION, "Could not connect to Pacemaker Remote at {address}: {reason} | rc={errno}");
             -errno
         })?;
-        let fd = self.start_tls_session(connection, Connect::Start, stream)?;
+        let fd = self.start_tls(connection, Connect::Start, stream)?;
         self.watch(connection, fd);
         // the caller's name is not kept, as in the reference
-        connection.register(Some(&format!("pacemaker-remote-{}", self.address())))
+        connection.register(Some(&Settings::remote_name(&self.server.to_string_lossy(), self.port)))
     }
 
-    /// Sends a request with a new id, and returns the session and the id. Disconnects if sending fails.
-    fn send_request(&self, connection: &Connection, message: &Document) -> Result<(Shared, c_int), c_int> {
-        let Some(session) = self.session() else { return Err(ENOTCONN) };
-        let id = next_id();
-        let mut message = message.clone();
-        set_remote_id(&mut message, id);
-        let sent = session.borrow_mut().send(message.direct_text());
+    /// Sends a request, and returns the stream that will have its reply. Disconnects if sending fails.
+    fn send_request(&self, connection: &Connection, request: Request) -> Result<Shared, c_int> {
+        let Some(stream) = self.stream() else { return Err(ENOTCONN) };
+        let sent = stream.borrow_mut().send(request.into_text());
         sent.map_err(|errno| {
             let code = -(errno as c_int);
             let reason = results::describe(code);
@@ -253,59 +229,48 @@ impl Remote {
             self.disconnect(connection);
             code
         })?;
-        Ok((session, id))
+        Ok(stream)
     }
 
-    /// Waits for the reply with this id, and queues notifications meanwhile. `timeout` is in milliseconds; outside 1 to
-    /// [`TIMEOUT`], that limit applies. An error is a standard code.
+    /// Waits for the reply to a call, and queues notifications meanwhile. An error is a standard code.
     fn await_reply(
         self: &Rc<Self>,
         connection: &Rc<Connection>,
-        session: &RefCell<Session>,
-        id: c_int,
-        timeout: c_int,
+        stream: &RefCell<Stream>,
+        id: CallId,
+        timeout: Duration,
     ) -> Result<Document, c_int> {
-        let limit = if (1..=TIMEOUT).contains(&timeout) { timeout } else { TIMEOUT };
-        let until = Instant::now() + Duration::from_millis(limit.unsigned_abs().into());
+        let until = Instant::now() + timeout;
         loop {
-            let received = session.borrow_mut().receive(until.saturating_duration_since(Instant::now()));
+            let received = stream.borrow_mut().receive(until.saturating_duration_since(Instant::now()));
             let message = parse(&received.map_err(|errno| errno as c_int)?).ok_or(-ENOMSG)?;
-            if let Some(reply) = self.match_reply(connection, message, id) {
-                return Ok(reply);
+            if connection.is_reply(id, &message) {
+                return Ok(message);
+            }
+            if let Some(incoming) = connection.interpret(message) {
+                self.set_aside(connection, incoming, id);
             }
         }
     }
 
-    /// Returns the message if it is the reply to this request. Queues notifications, and logs unexpected messages.
-    fn match_reply(self: &Rc<Self>, connection: &Rc<Connection>, message: Document, id: c_int) -> Option<Document> {
+    /// Queues a notification that has arrived during the wait for a call's reply. Logs an unexpected message.
+    fn set_aside(self: &Rc<Self>, connection: &Rc<Connection>, incoming: Incoming, awaited: CallId) {
         const FUNCTION: &CStr = c"read_remote_reply";
-        if is_kind(&message, remote_kind::NOTIFICATION) {
-            let mut pending = self.pending.borrow_mut();
-            if pending.len() < PENDING_MAX {
-                pending.push_back(message);
-            } else {
+        match incoming {
+            Incoming::Event(_) if self.pending.borrow().len() >= PENDING_MAX => {
                 log!(Error, FUNCTION, "Dropping notification: {PENDING_MAX} are already waiting");
             }
-            drop(pending);
-            self.schedule_dispatch(connection);
-        } else if !is_kind(&message, remote_kind::REPLY) {
-            let kind = message.attribute(message.root(), REMOTE_KIND).unwrap_or("(null)");
-            log!(Error, FUNCTION, "Expected a reply, got {kind}");
-        } else {
-            let own = message.integer(message.root(), REMOTE_ID).unwrap_or(0);
-            if own == id {
-                return Some(message);
+            Incoming::Event(_) => {
+                self.pending.borrow_mut().push_back(incoming);
+                self.schedule_dispatch(connection);
             }
-            self.count_unclaimed(|| log!(Error, FUNCTION, "Got outdated reply, expected id {id} got id {own}"));
-        }
-        None
-    }
-
-    /// Counts a reply to a request that was sent without waiting. Calls `unexpected` if there is no such request.
-    fn count_unclaimed(&self, unexpected: impl Fn()) {
-        match self.unclaimed_replies.get().checked_sub(1) {
-            Some(count) => self.unclaimed_replies.set(count),
-            None => unexpected(),
+            Incoming::Outdated { id, .. } => {
+                log!(Error, FUNCTION, "Got outdated reply, expected id {awaited} got id {id}");
+            }
+            Incoming::Unknown(kind) => {
+                log!(Error, FUNCTION, "Expected a reply, got {}", kind.as_deref().unwrap_or("(null)"));
+            }
+            Incoming::Reply(..) | Incoming::Unanswered(_) => {}
         }
     }
 
@@ -324,16 +289,17 @@ impl Remote {
         self.dispatch_source.set(source);
     }
 
-    /// Returns the next received message without blocking, or `None` if none is complete. Skips invalid XML.
+    /// Returns the next received message without blocking, or `None` if none is complete. Skips invalid XML, and unknown
+    /// notifications.
     ///
     /// # Errors
     /// An errno if the connection is lost.
-    fn try_receive(session: &RefCell<Session>) -> Result<Option<Document>, nix::errno::Errno> {
+    fn try_receive(connection: &Connection, stream: &RefCell<Stream>) -> Result<Option<Incoming>, nix::errno::Errno> {
         // a main loop that runs during a synchronous call
-        let Ok(mut session) = session.try_borrow_mut() else { return Ok(None) };
-        while let Some(text) = session.try_receive()? {
-            if let Some(message) = parse(&text) {
-                return Ok(Some(message));
+        let Ok(mut stream) = stream.try_borrow_mut() else { return Ok(None) };
+        while let Some(text) = stream.try_receive()? {
+            if let Some(incoming) = parse(&text).and_then(|message| connection.interpret(message)) {
+                return Ok(Some(incoming));
             }
         }
         Ok(None)
@@ -346,14 +312,14 @@ impl Transport for Remote {
     }
 
     fn is_connected(&self) -> bool {
-        self.session.borrow().is_some()
+        self.stream.borrow().is_some()
     }
 
     fn connect(self: Rc<Self>, connection: &Rc<Connection>, in_loop: bool) -> Result<RawFd, c_int> {
         const FUNCTION: &CStr = c"lrmd_tls_connect";
         let stream =
             self.open_stream(FUNCTION, Connect::Wait).inspect_err(|_| self.report_disconnection(connection))?;
-        let fd = self.start_tls_session(connection, Connect::Wait, stream)?;
+        let fd = self.start_tls(connection, Connect::Wait, stream)?;
         if in_loop {
             self.watch(connection, fd);
         }
@@ -392,29 +358,28 @@ impl Transport for Remote {
             drop(watch);
             self.report_disconnection(connection);
         } else {
-            self.drop_session();
+            self.drop_stream();
         }
     }
 
-    fn post(&self, connection: &Connection, message: &Document) -> Result<c_int, c_int> {
-        self.send_request(connection, message)?;
-        self.unclaimed_replies.update(|count| count.saturating_add(1));
-        Ok(0)
+    fn post(&self, connection: &Connection, request: Request) -> Result<c_int, c_int> {
+        self.send_request(connection, request).map(|_| 0)
     }
 
     fn call(
         self: Rc<Self>,
         connection: &Rc<Connection>,
-        message: &Document,
-        timeout: c_int,
+        request: Request,
+        requested: c_int,
     ) -> Result<Document, c_int> {
-        let (session, id) = self.send_request(connection, message)?;
-        let reply = self.await_reply(connection, &session, id, timeout).map_err(|code| {
+        let Request { call: id, timeout, .. } = request;
+        let stream = self.send_request(connection, request)?;
+        let reply = self.await_reply(connection, &stream, id, timeout).map_err(|code| {
             let reason = results::describe(results::rc_to_legacy(code));
             log!(
                 Error,
                 c"lrmd_tls_send_recv",
-                "Disconnecting remote after request {id} reply not received: {reason} | rc={code} timeout={timeout}ms"
+                "Disconnecting remote after request {id} reply not received: {reason} | rc={code} timeout={requested}ms"
             );
             self.disconnect(connection);
             results::rc_to_legacy(code)
@@ -426,12 +391,12 @@ impl Transport for Remote {
     }
 
     /// Returns 1 also if the connection has ended.
-    fn poll(&self) -> c_int {
-        let Some(session) = self.session() else { return ENOTCONN };
+    fn poll(&self, connection: &Connection) -> c_int {
+        let Some(stream) = self.stream() else { return ENOTCONN };
         if !self.pending.borrow().is_empty() {
             return 1;
         }
-        match Remote::try_receive(&session) {
+        match Remote::try_receive(connection, &stream) {
             Ok(None) => 0,
             Ok(Some(message)) => {
                 self.pending.borrow_mut().push_back(message);
@@ -442,28 +407,28 @@ impl Transport for Remote {
     }
 
     fn dispatch(&self, connection: &Connection) {
-        let Some(session) = self.session() else { return };
+        let Some(stream) = self.stream() else { return };
         // a callback may end the connection
-        let ended = || self.session().is_none_or(|now| !Rc::ptr_eq(&now, &session));
+        let ended = || self.stream().is_none_or(|now| !Rc::ptr_eq(&now, &stream));
         loop {
             let queued = self.pending.borrow_mut().pop_front();
-            let message = match queued.map_or_else(|| Remote::try_receive(&session), |message| Ok(Some(message))) {
-                Ok(Some(message)) => message,
+            let next = queued.map_or_else(|| Remote::try_receive(connection, &stream), |queued| Ok(Some(queued)));
+            match next {
+                Ok(Some(Incoming::Event(event))) => {
+                    connection.deliver(&event);
+                    if ended() || capi_ffi::pacemaker::is_unwinding() {
+                        return;
+                    }
+                }
+                Ok(Some(Incoming::Outdated { call, .. })) => {
+                    log!(Error, c"lrmd_tls_dispatch", "Got outdated Pacemaker Remote reply {call}");
+                }
+                Ok(Some(Incoming::Reply(..) | Incoming::Unanswered(_) | Incoming::Unknown(_))) => {}
                 Ok(None) => return,
                 Err(_) => break,
-            };
-            if is_kind(&message, remote_kind::NOTIFICATION) {
-                connection.handle_notification(&message);
-                if ended() || capi_ffi::pacemaker::is_unwinding() {
-                    return;
-                }
-            } else if is_kind(&message, remote_kind::REPLY) {
-                let id = call_of(&message).unwrap_or(0);
-                self.count_unclaimed(|| {
-                    log!(Error, c"lrmd_tls_dispatch", "Got outdated Pacemaker Remote reply {id}");
-                });
             }
         }
+
         let name = connection.remote_name().unwrap_or(c"local").to_string_lossy();
         log!(Info, c"lrmd_tls_dispatch", "Lost {name} executor connection while reading data");
         self.disconnect(connection);

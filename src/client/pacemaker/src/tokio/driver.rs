@@ -13,7 +13,7 @@ use crate::{
 use core_ipc::{StreamDecoder, encode_remote};
 use core_xml::Document;
 use std::{
-    sync::{Mutex, MutexGuard, PoisonError},
+    sync::{Mutex, MutexGuard, OnceLock, PoisonError},
     time::Instant,
 };
 use sys_poll::sleep_for;
@@ -56,6 +56,8 @@ struct Remote {
     sent: TaskMutex<Option<u64>>,
     /// Locked from a call's request to its reply.
     call_lock: TaskMutex<()>,
+    /// The first failure to read or write.
+    failure: OnceLock<String>,
 }
 
 impl<S: Session> Driver<S> {
@@ -69,7 +71,13 @@ impl<S: Session> Driver<S> {
     #[must_use]
     pub fn remote(link: RemoteLink, session: S) -> Driver<S> {
         let sent = TaskMutex::new(Some(0));
-        let remote = Remote { link, incoming: TaskMutex::default(), sent, call_lock: TaskMutex::default() };
+        let remote = Remote {
+            link,
+            incoming: TaskMutex::default(),
+            sent,
+            call_lock: TaskMutex::default(),
+            failure: OnceLock::new(),
+        };
         Driver::new(Transport::Remote(Box::new(remote)), session)
     }
 
@@ -82,6 +90,24 @@ impl<S: Session> Driver<S> {
     #[must_use]
     pub fn is_local(&self) -> bool {
         matches!(self.transport, Transport::Local(..))
+    }
+
+    /// Returns the link to another host; `None` for a local daemon. Only the driver may read or write it.
+    #[must_use]
+    pub fn link(&self) -> Option<&RemoteLink> {
+        match &self.transport {
+            Transport::Local(..) => None,
+            Transport::Remote(remote) => Some(&remote.link),
+        }
+    }
+
+    /// Returns the first failure to read from or write to another host, as a text for the log; `None` if there was none.
+    #[must_use]
+    pub fn link_failure(&self) -> Option<&str> {
+        match &self.transport {
+            Transport::Local(..) => None,
+            Transport::Remote(remote) => remote.failure.get().map(String::as_str),
+        }
     }
 
     /// Lends the session to a function that makes a request or reads a reply. The function must not use the driver.
@@ -213,7 +239,8 @@ impl<S: Session> Driver<S> {
             Transport::Remote(remote) => {
                 // held until the message is recorded, so that no other task can record a later one first
                 let mut incoming = remote.incoming.lock().await;
-                match remote.link.receive(&mut incoming).await.map(parse) {
+                let received = remote.link.receive(&mut incoming).await;
+                match received.inspect_err(|ended| remote.record_failure(ended)).map(parse) {
                     Ok(Ok(message)) => self.record(Ok(message)),
                     Ok(Err(_)) => {}
                     Err(Ended::NoMessage(reason)) => self.record(Err(Error::invalid(reason))),
@@ -238,11 +265,19 @@ impl<S: Session> Driver<S> {
 }
 
 impl Remote {
+    fn record_failure(&self, failure: &impl ToString) {
+        self.failure.get_or_init(|| failure.to_string());
+    }
+
     /// Writes a whole message. After one that was cut short, the other host could not find the start of the next.
     async fn send(&self, text: Vec<u8>) -> Result<(), Error> {
         let mut sent = self.sent.lock().await;
         let number = sent.take().ok_or(Error::Disconnected)? + 1;
-        self.link.send(&encode_remote(text, number)).await.map_err(|_| Error::Disconnected)?;
+        if let Err(error) = self.link.send(&encode_remote(text, number)).await {
+            self.record_failure(&error);
+            return Err(Error::Disconnected);
+        }
+
         *sent = Some(number);
         Ok(())
     }

@@ -1,12 +1,13 @@
 //! Sends alerts about events to the executor, which runs the agents.
 
-use crate::{CALL_TIMEOUT, Cib, Connection, Logger};
+use crate::{Cib, Logger};
 use core_messages::{
     cib::{CallOptions, CibError, Command as CibCommand, Operation},
-    executor::{self, Command, Welcome},
+    executor::{self, Command},
 };
 use core_pacemaker_daemon::alerts::{Alert, Event, Moment, alerts_in};
 use core_types::Level;
+use pacemaker_client::executor::{AsyncClient, Settings};
 use std::{
     cell::{Cell, RefCell},
     rc::Rc,
@@ -19,7 +20,7 @@ const WAITING_MAX: usize = 10_000;
 /// The alerts in the CIB, and the connection to the executor. It is opened for the first alert.
 pub struct Alerts {
     alerts: RefCell<Vec<Alert>>,
-    executor: Mutex<Option<(Connection, String)>>,
+    executor: Mutex<Option<AsyncClient>>,
     /// Number of alerts that wait for the executor.
     waiting: Cell<usize>,
     /// Name of the daemon as a client of the executor.
@@ -84,8 +85,8 @@ impl Alerts {
             if executor.is_none() {
                 *executor = self.connect().await;
             }
-            let Some((connection, token)) = &*executor else { return false };
-            match connection.call(1, &command.document(token), CALL_TIMEOUT).await {
+            let Some(client) = &*executor else { return false };
+            match client.call(command).await {
                 Ok(reply) => return executor::rc_of(&reply) == Some(0),
                 Err(_) => *executor = None,
             }
@@ -93,11 +94,9 @@ impl Alerts {
         false
     }
 
-    /// Signs on to the executor. Returns the connection and the client id for its requests; `None` if that fails.
-    async fn connect(&self) -> Option<(Connection, String)> {
-        let hello = executor::registration(Some(self.name), false, crate::release());
-        let (connection, reply) = Connection::open(executor::NAME, self.buffer, &hello).await.ok()?;
-        let token = Welcome::of(&reply).client?.to_owned();
-        Some((connection, token))
+    /// Connects to the executor and registers; `None` if that fails.
+    async fn connect(&self) -> Option<AsyncClient> {
+        let settings = Settings { is_verbatim: false, ..Settings::new(self.name) };
+        AsyncClient::connect_with(settings, self.buffer).await.ok()
     }
 }

@@ -39,13 +39,13 @@ pub const REMOTE_ID: &str = "lrmd_remote_msg_id";
 /// Attribute with the kind of a message on a connection to another host.
 pub const REMOTE_KIND: &str = "lrmd_remote_msg_type";
 /// The kinds of messages on connections to other hosts.
-pub mod remote_kind {
+mod remote_kind {
     /// A client's request.
-    pub const REQUEST: &str = "request";
+    pub(super) const REQUEST: &str = "request";
     /// The reply to a request.
-    pub const REPLY: &str = "reply";
+    pub(super) const REPLY: &str = "reply";
     /// A notification, or a message of a remote node's client.
-    pub const NOTIFICATION: &str = "notify";
+    pub(super) const NOTIFICATION: &str = "notify";
 }
 
 /// Adds to a request to another host's executor the id that its reply will have.
@@ -58,6 +58,31 @@ pub fn set_remote_id(request: &mut Document, id: i32) {
 pub fn mark_remote(message: &mut Document, reply_to: Option<i32>) {
     let (id, kind) = reply_to.map_or((0, remote_kind::NOTIFICATION), |id| (id, remote_kind::REPLY));
     set_root_attributes(message, &[(REMOTE_ID, Some(&id.to_string())), (REMOTE_KIND, Some(kind))]);
+}
+
+/// What a message from another host's executor is, by the marks of [`mark_remote`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RemoteMessage<'a> {
+    /// A notification, or a message of a remote node's client.
+    Notification,
+    /// The reply to the request with this id; 0 if it names none.
+    Reply(i32),
+    /// A message of this other kind.
+    Other(Option<&'a str>),
+}
+
+impl<'a> RemoteMessage<'a> {
+    /// Reads a message's marks. The case of its kind is ignored.
+    #[must_use]
+    pub fn of(message: &'a Document) -> RemoteMessage<'a> {
+        match message.attribute(message.root(), REMOTE_KIND) {
+            Some(kind) if kind.eq_ignore_ascii_case(remote_kind::NOTIFICATION) => RemoteMessage::Notification,
+            Some(kind) if kind.eq_ignore_ascii_case(remote_kind::REPLY) => {
+                RemoteMessage::Reply(message.integer(message.root(), REMOTE_ID).unwrap_or(0))
+            }
+            other => RemoteMessage::Other(other),
+        }
+    }
 }
 
 const TYPE: &str = "t";
