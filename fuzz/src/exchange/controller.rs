@@ -231,7 +231,11 @@ impl Daemons for Controllers {
             Sender::Metadata(agent) => {
                 machine.handle_metadata(&agent, Some(&message.text(message.root(), Form::Compact)), now);
             }
-            Sender::Fencer => machine.handle_fencer_message(&message, now),
+            Sender::Fencer => {
+                if let Some(message) = core_messages::fencer::Notification::of(&message) {
+                    machine.handle_fencer_message(message, now);
+                }
+            }
             Sender::Scheduler => {
                 if let Some((reference, graph, input)) = scheduler::planned_in(&message) {
                     machine.handle_graph(reference, graph, input, now);

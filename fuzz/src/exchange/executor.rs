@@ -6,12 +6,11 @@ use crate::edit::check;
 use core_agents::{Class, StartError, UnitAnswer, UnitCall};
 use core_executor::{
     Action, ClientIdentity, Executor, Now, OperationId, Relay, RelayAction, RelayedClient, check_watchdog_timeout,
-    decode_result,
 };
 use core_ipc::ClientId;
 use core_messages::{
     executor::{self, Command, Execution, ProxyMessage, Registration, options},
-    fencer::{self, FenceResult},
+    fencer::{self, FenceResult, Notification},
 };
 use core_types::Release;
 use core_xml::Document;
@@ -179,7 +178,7 @@ impl Daemons for Executors {
             Sender::Agent(id) if self.agents.remove(&id) => self.machine.ended(id, read_agent_exit(&message), now),
             Sender::Agent(_) => {}
             Sender::Fencer(id) => {
-                if let Some((_, outcome)) = decode_result(&message) {
+                if let Some(Notification::Result(_, FenceResult { outcome, .. })) = Notification::of(&message) {
                     self.machine.handle_fencer_result(id, outcome, now);
                 }
             }

@@ -18,6 +18,7 @@ pub mod cluster;
 mod daemon;
 mod error;
 pub mod executor;
+pub mod fencer;
 mod inbox;
 mod release;
 mod remote;

@@ -3,14 +3,16 @@
 
 use crate::events::{Event, Events};
 use core_agents::Outcome;
-use core_executor::{OperationId, decode_result, decode_sync_reply, lost_reply, no_connection};
+use core_executor::{OperationId, lost_reply, no_connection, reduce_to_errno};
 use core_messages::fencer::Call;
 use core_types::Level;
-use std::cell::{Cell, RefCell};
+use pacemaker_client::fencer::{AsyncClient, Error, Event as FencerEvent, Wait};
+use pacemaker_client::{CallId, Error as ConnectionError};
+use std::cell::RefCell;
 use std::collections::HashMap;
 use std::rc::Rc;
 use std::time::Duration;
-use sys_pacemaker_daemon::{CallError, FencerClient, Logger};
+use sys_pacemaker_daemon::Logger;
 use tokio::sync::Mutex;
 use tokio::task::spawn_local;
 
@@ -39,43 +41,43 @@ impl Fencer {
 
     /// Returns the result of a request that was not answered: `lost` if the connection is lost, or "not connected" if
     /// the request is too long, which is logged.
-    fn outcome_of_error(&self, error: CallError, lost: Outcome) -> Outcome {
-        match error {
-            CallError::TooLong(error) => {
-                self.logger.log(Level::Error, "pcmk__ipc_prepare_iov", &error.to_string());
-                no_connection()
-            }
-            _ => lost,
-        }
+    fn outcome_of_error(&self, error: &Error, lost: Outcome) -> Outcome {
+        let Error::Connection(ConnectionError::TooLong(error)) = error else { return lost };
+        self.logger.log(Level::Error, "pcmk__ipc_prepare_iov", &error.to_string());
+        no_connection()
     }
 }
 
 /// An open connection.
 struct Link {
-    connection: FencerClient,
-    last_call: Cell<i32>,
+    connection: AsyncClient,
     /// Calls whose results arrive as events.
-    waiting: RefCell<HashMap<i32, OperationId>>,
+    waiting: RefCell<HashMap<CallId, OperationId>>,
 }
 
 /// Sends a request to the fencer and reports the result to the executor.
 pub(crate) async fn send_request(fencer: Rc<Fencer>, id: OperationId, request: Call) {
     let Some(link) = get_or_connect(&fencer).await else { return fencer.report(id, no_connection()) };
-    link.last_call.set(link.last_call.get().checked_add(1).unwrap_or(1));
-    let call = link.last_call.get();
+
     if request.is_synchronous() {
-        let answer = match link.connection.call(call, &request).await {
-            Ok(reply) => decode_sync_reply(&reply).filter(|(answered, _)| *answered == call).map(|(_, answer)| answer),
-            Err(error) => Some(fencer.outcome_of_error(error, lost_reply())),
+        let answer = match link.connection.call(request).await {
+            Ok(reply) => reduce_to_errno(&reply.result.outcome),
+            Err(Error::Failed(outcome)) => reduce_to_errno(&outcome),
+            Err(error) => fencer.outcome_of_error(&error, lost_reply()),
         };
-        fencer.report(id, answer.unwrap_or_else(lost_reply));
-    } else {
-        link.waiting.borrow_mut().insert(call, id);
-        if let Err(error) = link.connection.send(call, &request).await
-            && link.waiting.borrow_mut().remove(&call).is_some()
-        {
-            fencer.report(id, fencer.outcome_of_error(error, no_connection()));
-        }
+        fencer.report(id, answer);
+        return;
+    }
+
+    let Ok((call, sending)) = link.connection.start(request, Wait::default()) else {
+        fencer.report(id, no_connection());
+        return;
+    };
+    link.waiting.borrow_mut().insert(call, id);
+    if let Err(error) = sending.await
+        && link.waiting.borrow_mut().remove(&call).is_some()
+    {
+        fencer.report(id, fencer.outcome_of_error(&error, no_connection()));
     }
 }
 
@@ -88,8 +90,8 @@ async fn get_or_connect(fencer: &Rc<Fencer>) -> Option<Rc<Link>> {
             if attempt > 0 {
                 tokio::time::sleep(PAUSE).await;
             }
-            if let Some(connection) = FencerClient::connect("pacemaker-execd", fencer.buffer, &[]).await {
-                let link = Rc::new(Link { connection, last_call: Cell::new(1), waiting: RefCell::default() });
+            if let Ok(connection) = AsyncClient::connect_with("pacemaker-execd", fencer.buffer, &[]).await {
+                let link = Rc::new(Link { connection, waiting: RefCell::default() });
                 spawn_local(listen(fencer.clone(), link.clone()));
                 *kept = Some(link);
                 break;
@@ -106,14 +108,15 @@ async fn get_or_connect(fencer: &Rc<Fencer>) -> Option<Rc<Link>> {
 /// Reports the results of asynchronous calls until the connection is lost. Then forgets the connection and reports its
 /// loss.
 async fn listen(fencer: Rc<Fencer>, link: Rc<Link>) {
-    let report = |event| {
-        let answer = decode_result(&event);
-        let waiting = answer.and_then(|(call, answer)| Some((link.waiting.borrow_mut().remove(&call)?, answer)));
-        if let Some((id, answer)) = waiting {
-            fencer.report(id, answer);
+    while let Ok(event) = link.connection.next_event().await {
+        // The executor fails the calls of a lost connection itself.
+        let FencerEvent::Finished { call, result: Ok(result) } = event else { continue };
+        let waiting = link.waiting.borrow_mut().remove(&call);
+        if let Some(id) = waiting {
+            fencer.report(id, result.outcome);
         }
-    };
-    link.connection.listen(report).await;
+    }
+
     *fencer.link.lock().await = None;
     fencer.events.add(Event::FencerLost);
 }

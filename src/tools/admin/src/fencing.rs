@@ -1,28 +1,70 @@
-//! Fence devices, levels and history, for `stonith_admin` and `pcmk_fence_*()`. Timeouts are in seconds.
+//! Fencing, devices, levels and history, for `stonith_admin` and `pcmk_fence_*()`. Timeouts are in seconds.
 
 use crate::{
+    TIMES,
     agents::{self, METADATA_TIMEOUT},
-    fencer::Fencer,
 };
 use core_admin::{
     monitor::FenceHistory,
     report::{write_list, write_streams},
 };
-use core_agents::targets_in;
+use core_agents::{ExecStatus, Outcome, targets_in};
 use core_cib_model::values::{NodeName, Notation};
 use core_messages::{
-    fencer::{HistoryEntry, Level, Offers, Options, Request, State, Target},
+    fencer::{Call, HistoryEntry, Level, Options, Request, State, Target, code},
     results::Code,
 };
 use core_status::Markup;
 use core_types::Release;
 use nix::errno::Errno;
-use pacemaker_client::RequestError;
+use pacemaker_client::{
+    Error as ConnectionError, RequestError,
+    fencer::{Client, Error, Order, Reply},
+};
 use std::{collections::BTreeMap, time::Duration};
 use sys_agents::plugins;
 
 /// Timeout for a connection to the fencer.
 pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(18);
+
+/// Connects within a time. The history shows `name` as the client. Whatever keeps the fencer out of reach is "not connected".
+pub fn connect(name: &str, timeout: Duration) -> Result<Client, RequestError> {
+    Client::connect_within(name, timeout).map_err(|error| match error {
+        Error::Connection(ConnectionError::Connect(_)) => Errno::ENOTCONN.into(),
+        error => error.into(),
+    })
+}
+
+/// Returns the reply to a request that has succeeded. An administrator may have a node run a device for itself.
+pub fn call(fencer: &mut Client, request: Request, options: Options, timeout: i32) -> Result<Reply, RequestError> {
+    Ok(fencer.call(Call { request, options: options | Options::ALLOW_SELF, timeout })?)
+}
+
+/// Runs an action of a device, and returns the agent's output.
+pub fn execute(fencer: &mut Client, device: &str, action: &str, timeout: i32) -> Result<String, RequestError> {
+    let request = Request::Execute { device: device.to_owned(), action: action.to_owned(), target: None };
+    Ok(call(fencer, request, Options::empty(), timeout)?.result.output.unwrap_or_default())
+}
+
+/// Returns the history of a node, by default of all.
+pub fn history(
+    fencer: &mut Client,
+    target: Option<&str>,
+    options: Options,
+    release: Release,
+) -> Result<FenceHistory, RequestError> {
+    let reply = call(fencer, Request::History { target: target.map(NodeName::from) }, options, 0)?;
+    Ok(FenceHistory::new(reply.history(), TIMES, release))
+}
+
+/// Fences a node, and returns how that has ended. A fencer that does not answer in time counts as a timeout of the fencing.
+pub fn fence(fencer: Client, order: &Order) -> Result<Outcome, RequestError> {
+    match fencer.fence(order) {
+        Ok(outcome) | Err(Error::Failed(outcome)) => Ok(outcome),
+        Err(Error::NoResult) => Ok(Outcome::new(code::ERROR, ExecStatus::Timeout)),
+        Err(error) => Err(error.into()),
+    }
+}
 
 /// Returns the timeout for an agent that runs without the fencer. A number below 1 selects the default.
 pub fn agent_timeout(seconds: i32) -> Duration {
@@ -55,16 +97,16 @@ impl Names {
     }
 
     /// Returns the devices that can fence a node, by default all.
-    pub fn registered(fencer: &mut Fencer, target: Option<&str>, timeout: i32) -> Result<Names, RequestError> {
-        let reply = fencer.call(Request::Query { target: target.map(NodeName::from) }, Options::empty(), timeout)?;
-        let names = Offers::of(&reply).into_iter().flat_map(|offers| offers.devices).map(|device| device.id).collect();
+    pub fn registered(fencer: &mut Client, target: Option<&str>, timeout: i32) -> Result<Names, RequestError> {
+        let reply = call(fencer, Request::Query { target: target.map(NodeName::from) }, Options::empty(), timeout)?;
+        let names = reply.devices().into_iter().map(|device| device.id).collect();
 
         Ok(Names { title: "registered fence devices", label: Some("device"), names })
     }
 
     /// Returns the nodes that a device reports.
-    pub fn targets(fencer: &mut Fencer, device: &str, timeout: i32) -> Result<Names, RequestError> {
-        let names = targets_in(&fencer.execute(device, "list", timeout)?).into_iter().map(String::from).collect();
+    pub fn targets(fencer: &mut Client, device: &str, timeout: i32) -> Result<Names, RequestError> {
+        let names = targets_in(&execute(fencer, device, "list", timeout)?).into_iter().map(String::from).collect();
         Ok(Names { title: "fence targets", label: None, names })
     }
 
@@ -88,9 +130,9 @@ pub fn write_entries(history: &FenceHistory, entries: &[&HistoryEntry], markup: 
 }
 
 /// Returns when a node was last fenced, in seconds since 1970. `node` is its name, or its id in Corosync.
-pub fn find_last(fencer: &mut Fencer, node: &str, is_id: bool, release: Release) -> Result<Option<i64>, RequestError> {
+pub fn find_last(fencer: &mut Client, node: &str, is_id: bool, release: Release) -> Result<Option<i64>, RequestError> {
     let options = if is_id { Options::NODE_ID } else { Options::empty() };
-    let history = fencer.history(Some(node), options, release)?;
+    let history = history(fencer, Some(node), options, release)?;
 
     Ok(select_entries(&history, false).first().map(|entry| entry.ended.0))
 }

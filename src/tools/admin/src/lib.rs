@@ -7,7 +7,6 @@
 pub mod agent_list;
 pub mod agents;
 pub mod cib;
-pub mod fencer;
 pub mod fencing;
 pub mod input;
 pub mod nodes;

@@ -3,7 +3,7 @@
 use crate::{
     TIMES,
     cib::{self, Cib},
-    fencer::Fencer,
+    fencing,
     nodes::{self, write_health},
 };
 use core_admin::monitor::{Choice, Monitor, Sections, Surroundings};
@@ -78,8 +78,10 @@ impl Source {
         let (release, is_named) = (self.release, self.release.has(SummaryNamesItsSource));
         let needs = |sections| self.is_local() && choice.sections.intersects(sections);
         let name = || Some(nodes::describe(None, OPTIONAL_DAEMON_TIMEOUT, release).ok()??.name);
-        let history =
-            || Fencer::connect(&self.client, OPTIONAL_DAEMON_TIMEOUT)?.history(None, Options::empty(), release);
+        let history = || {
+            let mut fencer = fencing::connect(&self.client, OPTIONAL_DAEMON_TIMEOUT)?;
+            fencing::history(&mut fencer, None, Options::empty(), release)
+        };
         Surroundings {
             launcher: launcher.filter(|_| is_named),
             node: (is_named && needs(Sections::TIMES)).then(name).flatten(),

@@ -14,12 +14,12 @@ use core_cib_model::status::names;
 use core_messages::{
     attributes,
     cib::Operation,
-    controller, exit, fencer,
+    controller, exit,
     nodes::{self, KnownNode, NodeKey},
 };
 use core_types::{Change::NodeToolHasFormats, Release};
 use core_xml::Document;
-use pacemaker_client::{Daemon, RequestError};
+use pacemaker_client::fencer;
 
 /// Shows the names, ids and membership of nodes, and removes a node from the cluster
 #[derive(Args)]
@@ -148,7 +148,7 @@ fn remove(name: &str, output: &mut Output, release: Release) -> Outcome {
     cluster::nodes::send(&nodes::forget(controller::NAME, node, release))?;
     let removed = Attributes::connect().and_then(|mut daemon| daemon.command(&attributes::forget(node)));
     removed.map_err(|error| explain_loss(error, Some(name), None, release)).or_fail(problem("the attribute daemon"))?;
-    remove_from_fencer(node, release).or_fail(problem("the fencer"))?;
+    fencer::forget_node(Arguments::NAME, node, release).or_fail(problem("the fencer"))?;
     cib::with(Arguments::NAME, output, release, |cib, _| {
         // a configured node without a state would be fenced
         for (section, element) in [("nodes", "node"), ("status", names::NODE_STATE)] {
@@ -158,12 +158,4 @@ fn remove(name: &str, output: &mut Output, release: Release) -> Outcome {
         }
         Ok(())
     })
-}
-
-/// The fencer acknowledges no removal. Its reply to the next request shows that it has read this one.
-fn remove_from_fencer(node: NodeKey<'_>, release: Release) -> Result<(), RequestError> {
-    let mut daemon = Daemon::connect(fencer::NAME, 0)?;
-    daemon.send(&nodes::forget(fencer::NAME, node, release))?;
-    daemon.call(&fencer::registration(Some(Arguments::NAME)))?;
-    Ok(())
 }

@@ -3,7 +3,6 @@
 use crate::{
     agents,
     base::{Explain, Failure, Outcome, Output, Tool, duration, pair},
-    cluster::fencer::Fencer,
 };
 use clap::Args;
 use core_agents::ExecStatus;
@@ -14,7 +13,10 @@ use core_messages::{
 };
 use core_types::Release;
 use pacemaker_admin::fencing::{self, CONNECT_TIMEOUT, Names, Validation};
-use pacemaker_client::RequestError;
+use pacemaker_client::{
+    RequestError,
+    fencer::{Client, Order},
+};
 use std::{
     thread,
     time::{Duration, Instant},
@@ -162,8 +164,7 @@ impl Tool for Arguments {
             Arguments { confirm: Some(node), .. } => {
                 let request =
                     Request::Fence { target: node.as_str().into(), action: "off".to_owned(), tolerance: 0, delay: 0 };
-                self.connect()?
-                    .call(request, Options::CONFIRMED, 0)
+                fencing::call(&mut self.connect()?, request, Options::CONFIRMED, 0)
                     .map(drop)
                     .or_fail(format_args!("Couldn't confirm that {node} is off"))
             }
@@ -180,9 +181,8 @@ impl Tool for Arguments {
             }
             Arguments { query: Some(device), .. } => {
                 let mut fencer = self.connect()?;
-                let checked = fencer
-                    .execute(device, "monitor", self.timeout)
-                    .or_else(|_| fencer.execute(device, "list", self.timeout));
+                let checked = fencing::execute(&mut fencer, device, "monitor", self.timeout)
+                    .or_else(|_| fencing::execute(&mut fencer, device, "list", self.timeout));
                 checked.map(drop).map_err(|error| Failure::silent(error.code.exit()))
             }
             Arguments { metadata: true, .. } => {
@@ -192,7 +192,9 @@ impl Tool for Arguments {
             Arguments { validate: true, .. } => self.validate(self.agent()?, output),
             _ => {
                 let (request, aim) = self.definition()?;
-                self.connect()?.call(request, Options::empty(), 0).map(drop).or_fail(format_args!("Can't {aim}"))
+                fencing::call(&mut self.connect()?, request, Options::empty(), 0)
+                    .map(drop)
+                    .or_fail(format_args!("Can't {aim}"))
             }
         }
     }
@@ -209,14 +211,14 @@ fn show_list(list: &Names, output: &mut Output) -> Outcome {
 }
 
 impl Arguments {
-    fn try_connect(&self) -> Result<Fencer, RequestError> {
-        Fencer::connect(
+    fn try_connect(&self) -> Result<Client, RequestError> {
+        fencing::connect(
             &self.tag.as_ref().map_or_else(|| Self::NAME.to_owned(), |tag| format!("{}.{tag}", Self::NAME)),
             CONNECT_TIMEOUT,
         )
     }
 
-    fn connect(&self) -> Outcome<Fencer> {
+    fn connect(&self) -> Outcome<Client> {
         self.try_connect().or_fail("Could not connect to fencer")
     }
 
@@ -262,8 +264,14 @@ impl Arguments {
                 fencer => break fencer,
             }
         };
-        let times = [self.timeout, self.tolerance.as_secs().try_into().unwrap_or(i32::MAX), self.delay];
-        let outcome = fencer.and_then(|mut fencer| fencer.fence(node, action, times));
+
+        let order = Order {
+            timeout_seconds: self.timeout,
+            tolerance_seconds: self.tolerance.as_secs().try_into().unwrap_or(i32::MAX),
+            delay_seconds: self.delay,
+            ..Order::new(node, action)
+        };
+        let outcome = fencer.and_then(|fencer| fencing::fence(fencer, &order));
         let outcome = outcome.unwrap_or_else(|error| {
             core_agents::Outcome::with_reason(code::ERROR, ExecStatus::NotConnected, error.to_string())
         });
@@ -288,8 +296,7 @@ impl Arguments {
             output.remark("gather fencing-history from all nodes");
             options |= Options::BROADCAST;
         }
-        let history = fencer
-            .history(Some(node).filter(|node| *node != "*"), options, release)
+        let history = fencing::history(&mut fencer, Some(node).filter(|node| *node != "*"), options, release)
             .or_fail("Couldn't get the history")?;
         if self.cleanup {
             return Ok(());

@@ -1,6 +1,8 @@
 //! The same cluster of one node with Systole's fencer and the reference's: both use the same devices of the CIB. Skipped without
 //! root or Debian's packages.
 
+mod client;
+
 use std::process::Stdio;
 use testkit::host::Host;
 use testkit::pacemaker::{self, IN_CLUSTER, Running, await_changes, cib_manager, corosync, shell};

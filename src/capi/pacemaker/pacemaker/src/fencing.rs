@@ -17,9 +17,9 @@ use core_messages::{
 use glib_sys::{GHashTable, GList};
 use pacemaker_admin::{
     agents::fence_metadata,
-    fencer::Fencer,
     fencing::{self, CONNECT_TIMEOUT, Names, Validation},
 };
+use pacemaker_client::fencer::{Client, Order};
 use std::{
     ffi::{c_char, c_int, c_uint},
     ptr::null_mut,
@@ -33,24 +33,24 @@ fn seconds(millis: c_uint) -> i32 {
 }
 
 /// Runs a command as the client `name`. Without a fencer there is no report, even if the command would not need it.
-fn with_fencer_as(name: &str, place: Place<'_>, command: impl FnOnce(&mut Report, &mut Fencer) -> Outcome) -> c_int {
-    match Fencer::connect(name, CONNECT_TIMEOUT) {
-        Ok(mut fencer) => place.fill(|report| command(report, &mut fencer)),
+fn with_fencer_as(name: &str, place: Place<'_>, command: impl FnOnce(&mut Report, Client) -> Outcome) -> c_int {
+    match fencing::connect(name, CONNECT_TIMEOUT) {
+        Ok(fencer) => place.fill(|report| command(report, fencer)),
         Err(error) => Failure::from(error).0,
     }
 }
 
-fn with_fencer(place: Place<'_>, command: impl FnOnce(&mut Report, &mut Fencer) -> Outcome) -> c_int {
+fn with_fencer(place: Place<'_>, command: impl FnOnce(&mut Report, Client) -> Outcome) -> c_int {
     with_fencer_as(&client_name(), place, command)
 }
 
-fn list(place: Place<'_>, find: impl FnOnce(&mut Fencer) -> Outcome<Names>) -> c_int {
-    with_fencer(place, |report, fencer| find(fencer).map(|names| names.write(&mut report.markup)))
+fn list(place: Place<'_>, find: impl FnOnce(&mut Client) -> Outcome<Names>) -> c_int {
+    with_fencer(place, |report, mut fencer| find(&mut fencer).map(|names| names.write(&mut report.markup)))
 }
 
 fn change_level(place: Place<'_>, request: Option<Request>) -> c_int {
-    with_fencer(place, |_, fencer| {
-        fencer.call(request.ok_or(INVALID)?, Options::empty(), 0)?;
+    with_fencer(place, |_, mut fencer| {
+        fencing::call(&mut fencer, request.ok_or(INVALID)?, Options::empty(), 0)?;
         Ok(())
     })
 }
@@ -74,7 +74,13 @@ unsafe extern "C-unwind" fn pcmk_request_fencing(
     let mut explanation = None;
     let code = with_fencer_as(&client.unwrap_or_else(client_name), place, |_, fencer| {
         let (target, action) = target.zip(action).ok_or(INVALID)?;
-        let outcome = fencer.fence(&target, &action, [seconds(timeout), seconds(tolerance), delay])?;
+        let order = Order {
+            timeout_seconds: seconds(timeout),
+            tolerance_seconds: seconds(tolerance),
+            delay_seconds: delay,
+            ..Order::new(&target, &action)
+        };
+        let outcome = fencing::fence(fencer, &order)?;
 
         explanation.clone_from(&outcome.reason);
         if outcome.is_success() { Ok(()) } else { Err(Code::new(errno::of(&outcome)).into()) }
@@ -102,12 +108,13 @@ unsafe extern "C-unwind" fn pcmk_fence_history(
     // SAFETY: the module's contract
     let (target, place) = unsafe { (text(target), Place::clear(xml)) };
 
-    with_fencer(place, |report, fencer| {
+    with_fencer(place, |report, mut fencer| {
         let mut options = Options::empty();
         options.set(Options::BROADCAST, is_broadcast);
         options.set(Options::CLEANUP, is_cleanup);
 
-        let history = fencer.history(target.as_deref().filter(|node| *node != "*"), options, report.release)?;
+        let target = target.as_deref().filter(|node| *node != "*");
+        let history = fencing::history(&mut fencer, target, options, report.release)?;
         if !is_cleanup {
             fencing::write_entries(&history, &fencing::select_entries(&history, verbosity != 0), &mut report.markup);
         }
@@ -124,7 +131,7 @@ unsafe extern "C-unwind" fn pcmk_fence_last(xml: *mut *mut XmlNode, target: *con
 
     place.fill(|report| {
         let Some(target) = target else { return Ok(()) };
-        let last = Fencer::connect(&client_name(), CONNECT_TIMEOUT)
+        let last = fencing::connect(&client_name(), CONNECT_TIMEOUT)
             .and_then(|mut fencer| fencing::find_last(&mut fencer, &target, is_id, report.release));
 
         // as upstream, treat a missing fencer like an empty history

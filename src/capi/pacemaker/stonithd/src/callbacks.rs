@@ -1,4 +1,4 @@
-//! Callbacks for the results of calls, and their time limits.
+//! Callbacks for the results of calls, and the timers that belong to them. The session decides how long those run.
 //!
 //! Counterpart: `invoke_registered_callbacks()` and what belongs to it in `lib/fencing/st_client.c` (2.1.5).
 
@@ -7,6 +7,7 @@ use crate::types::{CallbackData, ResultCallback, Stonith};
 use capi_ffi::pacemaker::{Source, call, log};
 use core_agents::Outcome;
 use core_messages::fencer::{FenceResult, Options};
+use pacemaker_client::CallId;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::ffi::{c_int, c_void};
@@ -15,8 +16,7 @@ use std::ptr::null_mut;
 /// The callbacks of a client.
 #[derive(Default)]
 pub(crate) struct Callbacks {
-    /// Callbacks by the number of their call.
-    calls: RefCell<BTreeMap<c_int, Registration>>,
+    calls: RefCell<BTreeMap<CallId, Pending>>,
     /// The callback for the results of all calls.
     global: Cell<Option<ResultCallback>>,
 }
@@ -28,8 +28,12 @@ pub(crate) struct Registration {
     pub(crate) options: Options,
     /// Name of the callback in the log.
     pub(crate) name: Option<String>,
-    /// The time limit.
-    pub(crate) timer: Option<Source>,
+}
+
+/// A callback that waits for its result.
+struct Pending {
+    registration: Registration,
+    timer: Option<Source>,
 }
 
 /// Passes a result to a callback. `number` is that of the call, or the negative errno of a call that was not sent.
@@ -48,37 +52,34 @@ pub(crate) fn invoke_callback(
 }
 
 impl Callbacks {
-    /// Adds the callback for a call, or for all calls if `number` is 0.
-    pub(crate) fn add(&self, number: c_int, registration: Registration) {
-        if number == 0 {
-            self.global.set(registration.callback);
-        } else {
-            let replaced = self.calls.borrow_mut().insert(number, registration);
-            drop(replaced);
-        }
+    /// Sets or removes the callback for all calls.
+    pub(crate) fn set_global(&self, callback: Option<ResultCallback>) {
+        self.global.set(callback);
     }
 
-    /// Removes the callback for a call, or the one for all calls if `number` is 0.
-    pub(crate) fn remove(&self, number: c_int) {
-        if number == 0 {
-            self.global.set(None);
-        } else {
-            let removed = self.calls.borrow_mut().remove(&number);
-            drop(removed);
-        }
+    /// Adds or replaces the callback for a call.
+    pub(crate) fn add(&self, call: CallId, registration: Registration, timer: Option<Source>) {
+        let replaced = self.calls.borrow_mut().insert(call, Pending { registration, timer });
+        drop(replaced);
     }
 
-    /// Removes all callbacks with their time limits.
-    pub(crate) fn clear(&self) {
-        self.global.set(None);
-        let removed = self.calls.take();
+    /// Removes the callback for a call.
+    pub(crate) fn remove(&self, call: CallId) {
+        let removed = self.calls.borrow_mut().remove(&call);
         drop(removed);
     }
 
+    /// Removes all callbacks with their timers, and returns their calls.
+    pub(crate) fn clear(&self) -> Vec<CallId> {
+        self.global.set(None);
+        self.calls.take().into_keys().collect()
+    }
+
     /// Passes the result of a call to its callback, which is then removed, and to the one for all calls.
-    pub(crate) fn report(&self, st: *mut Stonith, number: c_int, result: &FenceResult) {
-        let registration = self.calls.borrow_mut().remove(&number);
-        let callback = registration.as_ref().and_then(|registration| {
+    pub(crate) fn report(&self, st: *mut Stonith, call: CallId, result: &FenceResult) {
+        let number = call.0;
+        let pending = self.calls.borrow_mut().remove(&call);
+        let callback = pending.as_ref().and_then(|Pending { registration, .. }| {
             let is_wanted = result.is_success() || !registration.options.contains(Options::REPORT_ONLY_SUCCESS);
             registration.callback.filter(|_| is_wanted).map(|callback| (callback, registration.user_data))
         });
@@ -102,19 +103,16 @@ impl Callbacks {
         }
     }
 
-    /// Replaces a call's time limit, if the caller allowed this. `create` returns the new one.
-    pub(crate) fn update_timer(&self, number: c_int, create: impl FnOnce() -> Option<Source>) {
-        if let Some(registration) = self.calls.borrow_mut().get_mut(&number)
-            && registration.options.contains(Options::TIMEOUT_UPDATES)
-            && let Some(timer) = create()
-        {
-            registration.timer = Some(timer);
+    /// Replaces the timer of a call that has a callback.
+    pub(crate) fn replace_timer(&self, call: CallId, timer: Source) {
+        if let Some(pending) = self.calls.borrow_mut().get_mut(&call) {
+            pending.timer = Some(timer);
         }
     }
 
     /// Logs the calls whose callbacks are waiting for a result.
     pub(crate) fn log_pending(&self) {
-        for (number, registration) in self.calls.borrow().iter() {
+        for (number, Pending { registration, .. }) in self.calls.borrow().iter() {
             let name = registration.name.as_deref().unwrap_or("no ID");
             log!(Debug, c"stonith_dump_pending_op", "Call {number} ({name}): pending");
         }

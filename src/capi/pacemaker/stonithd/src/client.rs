@@ -1,30 +1,32 @@
-//! A connection to this host's fencer: sends requests and passes results and events to the caller's callbacks.
+//! Drives the session with this host's fencer for a `stonith_t`: moves its messages, runs its timers in GLib's main loop, and passes
+//! its events to the caller's callbacks.
 //!
-//! Counterpart: the connection in `lib/fencing/st_client.c` (2.1.5).
+//! Counterpart: the connection in `lib/fencing/st_client.c` (2.1.5). The protocol is `pacemaker_client::fencer`. Its session is never
+//! borrowed during I/O or a callback, because a callback may use or delete the connection, or never return.
 
-use crate::callbacks::Callbacks;
+use crate::callbacks::{Callbacks, Registration};
 use crate::notifications::Notifications;
 use crate::results::legacy_code;
 use crate::types::{Stonith, state};
 use capi_ffi::pacemaker::{Ipc, Source, Watch, Watched, dispatch_events, log, parse, results};
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{self, Call, FenceResult, Notification, Options, Request, code};
-use core_xml::{Document, Form};
+use core_xml::Form;
 use nix::errno::Errno;
+use pacemaker_client::CallId;
+use pacemaker_client::fencer::{Error, Event, Reply, Session, Updates, Wait, with_grace};
+use pacemaker_client::session::Session as _;
 use std::cell::{Cell, RefCell};
 use std::ffi::{CStr, c_int};
 use std::ptr::null_mut;
 use std::rc::Rc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 pub(crate) const EINVAL: c_int = -libc::EINVAL;
 pub(crate) const ENOTCONN: c_int = -libc::ENOTCONN;
 const ECOMM: c_int = -libc::ECOMM;
 const EPROTO: c_int = -libc::EPROTO;
 const ENOMSG: c_int = -libc::ENOMSG;
-
-/// Time that the fencer gets in addition to a request's own timeout.
-const GRACE: Duration = Duration::from_secs(60);
 
 const CONNECT: &CStr = c"stonith_api_signon";
 const SEND: &CStr = c"stonith_send_command";
@@ -35,8 +37,7 @@ pub(crate) struct Client {
     /// Null once the `stonith_t` is deleted.
     handle: Cell<*mut Stonith>,
     link: RefCell<Option<Link>>,
-    /// The id that the fencer assigned. `None` without a working connection.
-    token: RefCell<Option<String>>,
+    session: RefCell<Session>,
     /// Whether the main loop is passing events to callbacks.
     is_delivering: Cell<bool>,
     pub(crate) callbacks: Callbacks,
@@ -80,8 +81,8 @@ impl Watched for Listener {
 pub(crate) enum Answer {
     /// The request was sent. The result of the call with this number arrives later.
     Sent(c_int),
-    /// The result, and the message that contains it.
-    Done(FenceResult, Box<Document>),
+    /// The reply, with a success or a failure.
+    Done(Reply),
 }
 
 impl Answer {
@@ -89,7 +90,7 @@ impl Answer {
     pub(crate) fn code(&self) -> c_int {
         match self {
             Answer::Sent(call) => *call,
-            Answer::Done(result, _) => legacy_code(result),
+            Answer::Done(reply) => legacy_code(&reply.result),
         }
     }
 }
@@ -100,7 +101,8 @@ impl Client {
         Client {
             handle: Cell::new(handle),
             link: RefCell::default(),
-            token: RefCell::default(),
+            // This library waits forever for acknowledgements, so the timeout for those has no use.
+            session: RefCell::new(Session::new(Duration::ZERO)),
             is_delivering: Cell::new(false),
             callbacks: Callbacks::default(),
             notifications: Notifications::default(),
@@ -129,7 +131,7 @@ impl Client {
     /// Removes the connection, all callbacks and the pointer to the `stonith_t`, which is about to be deleted.
     pub(crate) fn detach(&self) {
         drop(self.link.take());
-        self.callbacks.clear();
+        self.clear_callbacks();
         self.notifications.clear();
         self.handle.set(null_mut());
     }
@@ -145,9 +147,10 @@ impl Client {
         self.fields().is_some_and(|fields| fields.state.get() != state::DISCONNECTED)
     }
 
-    /// Clears the client id and sets the state to disconnected. Neither closes the connection nor reports an event.
+    /// Ends the registration and sets the state to disconnected. Neither closes the connection nor reports an event. Callbacks for
+    /// results and their timers stay.
     fn mark_disconnected(&self) {
-        self.token.take();
+        self.session.borrow_mut().handle_disconnect();
         if let Some(fields) = self.fields() {
             fields.state.set(state::DISCONNECTED);
         }
@@ -171,7 +174,7 @@ impl Client {
         let connected = Ipc::connect(fencer::NAME, 0).map_err(|_| ENOTCONN).and_then(|ipc| {
             // SAFETY: null or valid for a write, by the caller's contract
             unsafe { capi_ffi::set(fd, ipc.fd()) };
-            register(&ipc, name).map(|token| (ipc, token))
+            self.register(&ipc, name).map(|token| (ipc, token))
         });
         let (ipc, token) = connected.inspect_err(|code| {
             let reason = results::describe(*code);
@@ -183,11 +186,27 @@ impl Client {
         let listener = || Listener { client: Rc::clone(self), ipc: Rc::clone(&ipc) };
         let watch = in_loop.then(|| Watch::new(fd, Rc::new(listener())));
         self.link.replace(Some(Link { ipc, watch }));
-        self.token.replace(Some(token));
         if let Some(fields) = self.fields() {
             fields.state.set(state::CONNECTED);
         }
         Ok(())
+    }
+
+    /// Registers with the fencer. Returns the client id that it assigned.
+    fn register(&self, ipc: &Ipc, name: Option<&str>) -> Result<String, c_int> {
+        let registration = self.session.borrow().registration(name);
+        let reply = ipc.call(&registration.message.direct_text(), None).map_err(|errno| {
+            let (reason, code) = (errno.desc(), -(errno as c_int));
+            log!(Debug, CONNECT, "Couldn't register with the fencer: {reason} | rc={code}");
+            ECOMM
+        })?;
+
+        let welcome = parse(&reply);
+        let token = welcome.as_ref().and_then(|welcome| self.session.borrow_mut().handle_welcome(welcome).ok());
+        token.map(str::to_owned).ok_or_else(|| {
+            log!(Debug, CONNECT, "Couldn't register with the fencer: invalid reply");
+            EPROTO
+        })
     }
 
     /// Disconnects. If the main loop handled events, reports `st_notify_disconnect`; inside a callback, only after that
@@ -217,13 +236,17 @@ impl Client {
     /// A negative errno if the request was not sent, or if its reply is missing or invalid.
     pub(crate) fn request(&self, request: Request, options: c_int, timeout: c_int) -> Result<Answer, c_int> {
         let fields = self.fields().filter(|_| self.is_connected()).ok_or(ENOTCONN)?;
-        let (ipc, token) = (self.ipc().ok_or(ENOTCONN)?, self.token.borrow().clone().ok_or(ENOTCONN)?);
-        let number = fields.call_id.get().checked_add(1).filter(|number| *number > 0).unwrap_or(1);
-        fields.call_id.set(number);
+        let ipc = self.ipc().ok_or(ENOTCONN)?;
+
+        // The counter is a public field, which callers may change.
+        let id = CallId(fields.call_id.get()).next();
         let operation = request.operation().name();
         let call = Call { request, options: Options::from_bits_retain(options), timeout };
-        let text = call.document(&token, number).direct_text();
-        let limit = GRACE + Duration::from_secs(u64::try_from(timeout).unwrap_or(0));
+        let request = self.session.borrow().request_with_id(id, &call).map_err(|_| ENOTCONN)?;
+        fields.call_id.set(id.0);
+
+        let text = request.message.direct_text();
+        let limit = with_grace(timeout);
         let reply = if call.is_synchronous() {
             ipc.call(&text, Some(limit)).map(Some)
         } else {
@@ -233,57 +256,93 @@ impl Client {
             log!(Error, SEND, "Fencer disconnected");
             self.mark_disconnected();
         }
+
         let reply = reply.map_err(|errno: Errno| {
             let code = -(errno as c_int);
             log!(Error, SEND, "Couldn't perform {operation} operation (timeout={timeout}s): {code}: {}", errno.desc());
             ECOMM
         })?;
-        reply.map_or(Ok(Answer::Sent(number)), |text| read_reply(&text, number))
+        reply.map_or(Ok(Answer::Sent(id.0)), |text| read_reply(&text, id))
     }
 
     /// Subscribes to an event at the fencer, or unsubscribes, and waits for the acknowledgement. Does nothing while
     /// disconnected, and only logs a failure.
     pub(crate) fn subscribe(&self, event: &str, is_wanted: bool) {
         let Some(ipc) = self.ipc().filter(|_| self.is_connected()) else { return };
-        let acknowledged = ipc.call(&fencer::subscription(event, is_wanted).direct_text(), None);
-        if let Err(errno) = acknowledged {
+        let subscription = self.session.borrow_mut().subscription(event, is_wanted);
+
+        if let Err(errno) = ipc.call(&subscription.message.direct_text(), None) {
             let reason = errno.desc();
             log!(Debug, c"stonith_set_notification", "Couldn't register for fencing notifications: {reason}");
         }
     }
 
-    /// Starts a timer that reports a timeout to the callbacks of call `number` after `seconds` plus [`GRACE`]. The
-    /// fencer normally reports its own timeout first. Returns `None` unless `seconds` is positive.
-    pub(crate) fn start_result_timer(self: &Rc<Self>, number: c_int, seconds: c_int) -> Option<Source> {
-        let seconds = u64::try_from(seconds).ok().filter(|seconds| *seconds > 0)?;
-        let milliseconds = u32::try_from((seconds + GRACE.as_secs()) * 1000).unwrap_or(u32::MAX);
-        let client = Rc::downgrade(self);
-        let time_out = move || {
-            let Some(client) = client.upgrade() else { return };
-            log!(Error, c"stonith_async_timeout_handler", "Async call {number} timed out after {milliseconds}ms");
-            let reason = "Fencer accepted request but did not reply in time";
-            let result = Outcome::with_reason(code::ERROR, ExecStatus::Timeout, reason).into();
-            client.callbacks.report(client.handle(), number, &result);
-        };
-        Some(Source::after(milliseconds, time_out))
+    /// Adds the callback for the result of a call, which reports a timeout if that does not arrive. `timeout` is the call's, in
+    /// seconds; there is no limit unless it is positive.
+    pub(crate) fn add_callback(self: &Rc<Self>, call: CallId, timeout: c_int, registration: Registration) {
+        let follows_fencer = registration.options.contains(Options::TIMEOUT_UPDATES);
+        let wait = Wait::for_timeout(timeout, if follows_fencer { Updates::Replace } else { Updates::Ignore });
+
+        // A call beyond the session's limit still gets its result and its timer, but no updates of that timer.
+        let _awaited = self.session.borrow_mut().await_result(call, wait, Instant::now());
+
+        let timer = wait.limit.map(|limit| self.start_timer(call, limit));
+        self.callbacks.add(call, registration, timer);
     }
 
-    /// Handles an asynchronous message: passes a result or an event to its callbacks, or updates a call's timer.
+    /// Removes the callback for the result of a call.
+    pub(crate) fn remove_callback(&self, call: CallId) {
+        self.session.borrow_mut().cancel(call);
+        self.callbacks.remove(call);
+    }
+
+    /// Removes all callbacks for results.
+    pub(crate) fn clear_callbacks(&self) {
+        for call in self.callbacks.clear() {
+            self.session.borrow_mut().cancel(call);
+        }
+    }
+
+    /// Starts the timer that ends a call after `limit`. Each call has its own, as upstream, so the main loop's clock decides.
+    fn start_timer(self: &Rc<Self>, call: CallId, limit: Duration) -> Source {
+        let milliseconds = u32::try_from(limit.as_millis()).unwrap_or(u32::MAX);
+        let client = Rc::downgrade(self);
+
+        Source::after(milliseconds, move || {
+            let Some(client) = client.upgrade() else { return };
+            log!(Error, c"stonith_async_timeout_handler", "Async call {call} timed out after {milliseconds}ms");
+            client.session.borrow_mut().cancel(call);
+
+            let reason = "Fencer accepted request but did not reply in time";
+            let result = FenceResult::from(Outcome::with_reason(code::ERROR, ExecStatus::Timeout, reason));
+            client.callbacks.report(client.handle(), call, &result);
+        })
+    }
+
+    /// Passes an asynchronous message to the session, and its event to the callbacks.
     fn handle_message(self: &Rc<Self>, text: &str) {
         const FUNCTION: &CStr = c"stonith_dispatch_internal";
         let Some(message) = parse(text) else {
             log!(Warning, FUNCTION, "Received malformed message from fencer: {text}");
             return;
         };
-        match Notification::of(&message) {
-            Some(Notification::Result(call, result)) => self.callbacks.report(self.handle(), call, &result),
-            Some(Notification::Timeout(call, seconds)) => {
-                self.callbacks.update_timer(call, || self.start_result_timer(call, seconds));
+        let Some(notification) = Notification::of(&message) else {
+            log!(Error, FUNCTION, "Unknown message: {}", message.text(message.root(), Form::Compact));
+            return;
+        };
+
+        let event = self.session.borrow_mut().handle_notification(notification, Instant::now());
+        match event {
+            Event::Finished { call, result: Ok(result) } | Event::OtherResult { call, result } => {
+                self.callbacks.report(self.handle(), call, &result);
             }
-            Some(Notification::Event(event, details)) => self.notifications.report(self.handle(), &event, &details),
-            None => {
-                log!(Error, FUNCTION, "Unknown message: {}", message.text(message.root(), Form::Compact));
+            Event::TimeoutUpdate { call, limit: Some(limit), .. } => {
+                self.callbacks.replace_timer(call, self.start_timer(call, limit));
             }
+            Event::Notification { topic, details } => self.notifications.report(self.handle(), topic.name(), &details),
+            Event::OtherNotification { name, details } => self.notifications.report(self.handle(), &name, &details),
+            // No message ends a call with an error.
+            Event::TimeoutUpdate { limit: None, .. } | Event::Finished { result: Err(_), .. } => {}
         }
     }
 
@@ -307,32 +366,15 @@ impl Client {
     }
 }
 
-/// Registers with the fencer. Returns the client id that it assigned.
-fn register(ipc: &Ipc, name: Option<&str>) -> Result<String, c_int> {
-    let reply = ipc.call(&fencer::registration(name).direct_text(), None).map_err(|errno| {
-        let (reason, code) = (errno.desc(), -(errno as c_int));
-        log!(Debug, CONNECT, "Couldn't register with the fencer: {reason} | rc={code}");
-        ECOMM
-    })?;
-    let reply = parse(&reply);
-    reply.as_ref().and_then(fencer::client_id).map(str::to_owned).ok_or_else(|| {
-        log!(Debug, CONNECT, "Couldn't register with the fencer: invalid reply");
-        EPROTO
-    })
-}
-
-/// Parses the reply to the call with this number. Returns `-ENOMSG` if it is invalid or belongs to another call.
-fn read_reply(text: &str, number: c_int) -> Result<Answer, c_int> {
-    let reply = parse(text).ok_or(ENOMSG)?;
-    match Notification::of(&reply) {
-        Some(Notification::Result(call, result)) if call == number => Ok(Answer::Done(result, Box::new(reply))),
-        Some(Notification::Result(call, _)) => {
-            log!(Error, SEND, "Received bad reply: {call} (wanted {number})");
-            Err(ENOMSG)
-        }
-        _ => {
+/// Parses the reply to a call. Returns `-ENOMSG` if it is invalid or belongs to another call.
+fn read_reply(text: &str, call: CallId) -> Result<Answer, c_int> {
+    let message = parse(text).ok_or(ENOMSG)?;
+    Reply::read(call, message).map(Answer::Done).map_err(|error| {
+        if let Error::WrongReply { found: Some(found), .. } = error {
+            log!(Error, SEND, "Received bad reply: {found} (wanted {call})");
+        } else {
             log!(Error, SEND, "Received bad reply: No id set");
-            Err(ENOMSG)
         }
-    }
+        ENOMSG
+    })
 }

@@ -5,8 +5,8 @@ use crate::client::{Answer, Client, EINVAL};
 use crate::lists::pairs;
 use crate::types::Stonith;
 use capi_ffi::pacemaker::{Builder, KeyValue, c_text, entry, malloc_text, text};
+use core_messages::fencer::{Device, Request};
 use core_cib_model::values::NodeName;
-use core_messages::fencer::{Device, Offers, Request};
 use std::ffi::{c_char, c_int, c_uint};
 use std::ptr::{null, null_mut};
 use sys_xml::node::{self, XmlNode};
@@ -106,8 +106,8 @@ pub(crate) unsafe extern "C-unwind" fn list(
         Ok(answer) => answer,
         Err(code) => return code,
     };
-    if let Answer::Done(result, _) = &answer
-        && let Some(text) = &result.output
+    if let Answer::Done(reply) = &answer
+        && let Some(text) = &reply.result.output
     {
         // SAFETY: null or valid for a write, by the caller's contract
         unsafe { capi_ffi::set_with(output, || malloc_text(text)) };
@@ -168,8 +168,8 @@ pub(crate) unsafe extern "C-unwind" fn query(
         Ok(answer) => return answer.code(),
         Err(code) => return code,
     };
-    let Answer::Done(_, reply) = answer else { return 0 };
-    let found = Offers::of(&reply).map_or_else(Vec::new, |offers| offers.devices);
+    let Answer::Done(reply) = answer else { return 0 };
+    let found = reply.devices();
     // SAFETY: points to a list, by the caller's contract
     let mut list = unsafe { Builder::pairs(devices) };
     found.iter().for_each(|device| list.pair(None, Some(&c_text(&device.id))));

@@ -6,8 +6,8 @@ use crate::client::{Answer, Client, EINVAL};
 use crate::types::{History, Stonith};
 use capi_ffi::pacemaker::{Builder, allocate, entry, free, malloc_text, text};
 use core_agents::{ExecStatus, Outcome};
+use core_messages::fencer::{HistoryEntry, Options, Request, State, sort_history};
 use core_cib_model::values::NodeName;
-use core_messages::fencer::{HistoryEntry, Options, Request, State, history_in, sort_history};
 use std::ffi::{c_char, c_int, c_void};
 use std::ptr::{null, null_mut};
 
@@ -114,12 +114,12 @@ pub(crate) unsafe extern "C-unwind" fn history(
         Ok(answer) => answer,
         Err(code) => return code,
     };
-    if let (Answer::Done(result, reply), false) = (&answer, history.is_null())
-        && result.is_success()
+    if let (Answer::Done(reply), false) = (&answer, history.is_null())
+        && reply.result.is_success()
     {
         // SAFETY: points to the empty list above; elements are of this library
         let mut list = unsafe { Builder::new(history, |element| &raw mut (*element).next) };
-        history_in(reply).iter().for_each(|entry| list.push(to_c_history(entry)));
+        reply.history().iter().for_each(|entry| list.push(to_c_history(entry)));
     }
     answer.code()
 }

@@ -1,7 +1,7 @@
 //! `libstonithd.so.26` and `libstonithd.so.56`: the client library of the fencer, for C programs.
 //!
-//! Counterpart: `lib/fencing` (2.1.5 and 3.0.0). Requests, results and events are documents of `core_xml`. `capi_ffi::pacemaker` connects to the
-//! fencer. libcrmcommon formats the tools' output, libcrmservice runs fence agents for metadata and validation, and libstonith, if
+//! Counterpart: `lib/fencing` (2.1.5 and 3.0.0). The protocol is `pacemaker_client::fencer`, and `capi_ffi::pacemaker` moves its
+//! messages. libcrmcommon formats the tools' output, libcrmservice runs fence agents for metadata and validation, and libstonith, if
 //! it is installed, knows the Linux-HA plugins.
 //!
 //! As in the reference, only one thread at a time may use the library. A callback may delete the connection that its event
@@ -28,6 +28,6 @@ mod output;
 mod plugins;
 mod registrations;
 mod results;
-mod session;
+mod single;
 mod types;
 mod validate;

@@ -8,6 +8,7 @@ use crate::types::{EventCallback, ResultCallback, Stonith};
 use capi_ffi::pacemaker::{entry, log, results, text};
 use core_agents::Outcome;
 use core_messages::fencer::{Options, code, errno};
+use pacemaker_client::CallId;
 use std::ffi::{CStr, c_char, c_int, c_void};
 
 const ENOTUNIQ: c_int = -libc::ENOTUNIQ;
@@ -69,11 +70,16 @@ pub(crate) unsafe extern "C-unwind" fn register_callback(
     let (client, name) = unsafe { (Client::of(st), text(name)) };
     let Some(client) = client else { return EINVAL };
     let options = Options::from_bits_retain(options);
-    if number >= 0 {
-        let timer = if number > 0 { client.start_result_timer(number, timeout) } else { None };
-        client.callbacks.add(number, Registration { callback, user_data, options, name, timer });
+
+    if number == 0 {
+        client.callbacks.set_global(callback);
         return 1;
     }
+    if number > 0 {
+        client.add_callback(CallId(number), timeout, Registration { callback, user_data, options, name });
+        return 1;
+    }
+
     if options.contains(Options::REPORT_ONLY_SUCCESS) {
         log!(Warning, REGISTER, "Fencer call failed: {}", results::describe(number));
     } else if let Some(callback) = callback {
@@ -92,9 +98,11 @@ pub(crate) unsafe extern "C-unwind" fn remove_callback(st: *mut Stonith, number:
     // SAFETY: the caller's contract, passed on
     let Some(client) = (unsafe { Client::of(st) }) else { return EINVAL };
     if all {
-        client.callbacks.clear();
+        client.clear_callbacks();
+    } else if number == 0 {
+        client.callbacks.set_global(None);
     } else {
-        client.callbacks.remove(number);
+        client.remove_callback(CallId(number));
     }
     0
 }

@@ -1,30 +1,26 @@
 //! Interprets the fencer's results (`st_client.c`).
 
 use core_agents::Outcome;
-use core_messages::fencer::{Notification, errno};
-use core_xml::Document;
+use core_messages::fencer::errno;
 
-/// Returns the call id and the result in a message of the fencer; `None` if the message is not a result.
+/// Converts the result of a synchronous request to an errno and back, as upstream's library does. The reason is then the text of
+/// that errno, also after a success.
 #[must_use]
-pub fn decode_result(event: &Document) -> Option<(i32, Outcome)> {
-    match Notification::of(event)? {
-        Notification::Result(call, result) => Some((call, result.outcome)),
-        Notification::Timeout(..) | Notification::Event(..) => None,
-    }
-}
-
-/// Like [`decode_result`], for the reply to a synchronous request. Converts the result to an errno and back, as the
-/// reference's library does. The reason is then the text of that errno, also after a success.
-#[must_use]
-pub fn decode_sync_reply(reply: &Document) -> Option<(i32, Outcome)> {
-    decode_result(reply).map(|(call, outcome)| (call, errno::outcome(errno::of(&outcome))))
+pub fn reduce_to_errno(outcome: &Outcome) -> Outcome {
+    errno::outcome(errno::of(outcome))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use core_agents::ExecStatus;
-    use core_xml::Limits;
+    use core_messages::fencer::Notification;
+    use core_xml::{Document, Limits};
+
+    fn decode_result(message: &Document) -> Option<(i32, Outcome)> {
+        let Notification::Result(call, result) = Notification::of(message)? else { return None };
+        Some((call, result.outcome))
+    }
 
     #[test]
     fn reply_reasons_are_texts_of_an_errno() {
@@ -39,7 +35,8 @@ mod tests {
             let text = format!("<st-reply t=\"stonith-ng\" st_callid=\"4\" {result}/>");
             let reply = Document::parse(&text, Limits::default()).unwrap();
             let answer = Outcome::with_reason(code, ExecStatus::of(status), reason);
-            assert_eq!(decode_sync_reply(&reply), Some((4, answer)), "{result}");
+            let reduced = decode_result(&reply).map(|(call, outcome)| (call, reduce_to_errno(&outcome)));
+            assert_eq!(reduced, Some((4, answer)), "{result}");
         }
     }
 

@@ -27,7 +27,7 @@ mod variables;
 mod watchdog;
 
 pub use core_types::Now;
-pub use fencer::{decode_result, decode_sync_reply};
+pub use fencer::reduce_to_errno;
 pub use machine::{
     Action, ClientIdentity, Executor, OperationId, UnitRequest, Work, Worker, lost_reply, no_connection,
 };

@@ -4,5 +4,3 @@ pub(crate) mod attributes;
 pub(crate) mod cib;
 pub(crate) mod nodes;
 pub(crate) mod watch;
-
-pub(crate) use pacemaker_admin::fencer;

@@ -10,15 +10,11 @@ use crate::{
     base::{Explain, Failure, Outcome, Output, Signals, Tool},
     cluster::{
         cib::{self, Cib},
-        fencer::Fencer,
         watch::Watch,
     },
 };
 use core_admin::monitor::Sections;
-use core_messages::{
-    exit,
-    fencer::{Event, Notification},
-};
+use core_messages::exit;
 use core_types::text::{to_bytes, to_path};
 use nix::{
     errno::Errno,
@@ -26,7 +22,10 @@ use nix::{
     sys::signal::Signal,
 };
 use pacemaker_admin::status::{OPTIONAL_DAEMON_TIMEOUT, Snapshot, Source};
-use pacemaker_client::RequestError;
+use pacemaker_client::{
+    RequestError,
+    fencer::{Client as Fencer, Event, Topic},
+};
 use std::{
     ops::ControlFlow,
     os::fd::AsFd,
@@ -151,9 +150,9 @@ impl Follower {
             return was_missing;
         }
         let subscribe = |mut fencer: Fencer| {
-            fencer.subscribe(Event::Fence).and_then(|()| fencer.subscribe(Event::History)).map(|()| fencer)
+            fencer.subscribe(Topic::Fence).and_then(|()| fencer.subscribe(Topic::History)).map(|()| fencer)
         };
-        links.fencer = Fencer::connect(Arguments::NAME, OPTIONAL_DAEMON_TIMEOUT).and_then(subscribe).ok();
+        links.fencer = Fencer::connect_within(Arguments::NAME, OPTIONAL_DAEMON_TIMEOUT).and_then(subscribe).ok();
         was_missing || links.fencer.is_some()
     }
 
@@ -163,11 +162,11 @@ impl Follower {
         notifier.iter_mut().for_each(Notifier::reap);
         let Ok(Links { cib, watch, fencer }) = &mut self.links else { return false };
         let mut has_fencing = false;
-        while let Some(news) = fencer.as_mut().and_then(|fencer| fencer.notification(Duration::ZERO).transpose()) {
+        while let Some(news) = fencer.as_mut().and_then(|fencer| fencer.next_event(Some(Duration::ZERO)).transpose()) {
             has_fencing = true;
             match (news, notifier.as_mut().filter(|_| self.arguments.watch_fencing)) {
-                (Ok(Notification::Event(name, end)), Some(notifier)) if name == Event::Fence.name() => {
-                    notifier.report_fencing(&end);
+                (Ok(Event::Notification { topic: Topic::Fence, details }), Some(notifier)) => {
+                    notifier.report_fencing(&details);
                 }
                 (Ok(_), _) => {}
                 (Err(_), _) => *fencer = None,

@@ -234,7 +234,9 @@ impl Cluster {
                 self.drive_controller(node, |machine, now| machine.handle_client("tool", "root", message, now));
             }
             Input::Message(_, _, message) => {
-                self.drive_controller(node, |machine, now| machine.handle_fencer_message(&message, now));
+                if let Some(message) = core_messages::fencer::Notification::of(&message) {
+                    self.drive_controller(node, |machine, now| machine.handle_fencer_message(message, now));
+                }
             }
             Input::Metadata(agent) => {
                 let text = (agent.class == "ocf").then_some(RESOURCE_METADATA);

@@ -6,11 +6,13 @@ use crate::{
     part::Part,
 };
 use core_executor::{
-    Action, ClientIdentity, Executor as Machine, Now, OperationId, RelayAction, decode_result, decode_sync_reply,
-    no_connection,
+    Action, ClientIdentity, Executor as Machine, Now, OperationId, RelayAction, no_connection, reduce_to_errno,
 };
 use core_ipc::ClientId;
-use core_messages::{executor, fencer::Call};
+use core_messages::{
+    executor,
+    fencer::{Call, Notification},
+};
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 
 /// Maximum number of further attempts to connect to the fencer, and the pause between them.
@@ -115,11 +117,9 @@ impl Cluster {
                 self.send_executor_fence_request(node, operation, call, attempts);
             }
             Input::Message(_, is_reply, message) => {
-                let answer = if is_reply { decode_sync_reply(&message) } else { decode_result(&message) };
-                let own = self.nodes[node].executor.as_mut();
-                let found =
-                    answer.zip(own).and_then(|((call, outcome), own)| Some((own.fencings.remove(&call)?, outcome)));
-                if let Some((operation, outcome)) = found {
+                let Some(Notification::Result(call, result)) = Notification::of(&message) else { return };
+                let outcome = if is_reply { reduce_to_errno(&result.outcome) } else { result.outcome };
+                if let Some(operation) = self.nodes[node].executor.as_mut().and_then(|own| own.fencings.remove(&call)) {
                     self.drive_executor(node, |executor, now| executor.handle_fencer_result(operation, outcome, now));
                 }
             }

@@ -264,7 +264,7 @@ impl Controller {
     }
 
     /// Handles a message of the fencer: a result, a longer timeout or a notification.
-    pub fn handle_fencer_message(&mut self, message: &Document, now: Now) {
+    pub fn handle_fencer_message(&mut self, message: core_messages::fencer::Notification, now: Now) {
         self.handle_step(now, |parts, context| {
             parts.fencing.handle_fencer_message(message, &parts.leadership, &parts.remotes, context);
         });

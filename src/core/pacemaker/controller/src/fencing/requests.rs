@@ -25,7 +25,6 @@ use core_messages::{
 };
 use core_scheduler_base::graph::Action as GraphAction;
 use core_types::Level;
-use core_xml::Document;
 use std::time::Duration;
 
 /// Call ids up to this one belong to the daemon's registration.
@@ -65,28 +64,27 @@ impl Fencing {
     /// Handles a message of the fencer: a result, a longer timeout or a notification.
     pub(crate) fn handle_fencer_message(
         &mut self,
-        message: &Document,
+        message: Notification,
         leadership: &Leadership,
         remotes: &Remotes,
         context: &mut Context,
     ) {
-        match Notification::of(message) {
-            Some(Notification::Result(call, result)) => match self.requests.calls.remove(&call) {
+        match message {
+            Notification::Result(call, result) => match self.requests.calls.remove(&call) {
                 Some(Purpose::Fence(number)) => self.end_request(number, &result, context),
                 Some(Purpose::Watchdog) => handle_watchdog_nodes(&result, remotes, context),
                 None => {}
             },
-            Some(Notification::Timeout(call, seconds)) => {
+            Notification::Timeout(call, seconds) => {
                 if let Some(Purpose::Fence(number)) = self.requests.calls.get(&call).copied() {
                     start_result_timer(number, seconds, context);
                 }
             }
-            Some(Notification::Event(name, details)) => match Event::named(&name) {
+            Notification::Event(name, details) => match Event::named(&name) {
                 Some(Event::Fence) => self.handle_fencing_notification(&details, leadership, context),
                 Some(Event::HistorySynchronized) => context.stop_timer(Timer::Fencing(FencingTimer::History)),
                 _ => {}
             },
-            None => {}
         }
     }
 

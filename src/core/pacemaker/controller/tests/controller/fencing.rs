@@ -6,7 +6,7 @@ use crate::{
 };
 use core_agents::{ExecStatus, Outcome};
 use core_controller::{Controller, State};
-use core_messages::fencer::{FenceResult, Options, total_timeout};
+use core_messages::fencer::{FenceResult, Notification, Options};
 
 /// Returns the action of a transition that reboots node 3, or unfences it with `on`.
 pub(crate) fn fencing(action: &str) -> String {
@@ -50,8 +50,8 @@ fn a_waiting_request_is_dropped_when_the_quorum_is_lost() {
 fn a_request_without_an_answer_fails_after_the_time_that_the_fencer_names() {
     let mut cluster = without_node_3();
     cluster.run(&[fencing("reboot")]);
-    let longer = total_timeout(cluster.fencer_calls.last().unwrap().1, 200);
-    cluster.with(1, |controller, now| controller.handle_fencer_message(&longer, now));
+    let longer = Notification::Timeout(cluster.fencer_calls.last().unwrap().1, 200);
+    cluster.with(1, |controller, now| controller.handle_fencer_message(longer, now));
     cluster.pass_seconds(259);
     assert_eq!(cluster.state(1), State::Running);
     cluster.pass_seconds(1);

@@ -2,8 +2,8 @@
 
 use super::{ALL, Cluster};
 use core_agents::{ExecStatus, Outcome};
+use core_messages::fencer::{self, FenceResult, Fencing, Notification, Report, Request};
 use core_cib_model::values::NodeName;
-use core_messages::fencer::{self, FenceResult, Fencing, Report, Request};
 
 impl Cluster {
     /// Returns the targets of the requests to fence a node so far.
@@ -18,8 +18,8 @@ impl Cluster {
     /// Answers a node's last call to its fencer.
     pub(crate) fn answer_fencer_call(&mut self, node: u32, result: &FenceResult) {
         let (_, id, call) = self.fencer_calls.iter().rfind(|(caller, ..)| *caller == node).expect("a call");
-        let reply = fencer::reply_to(&call.document("", *id), result);
-        self.with(node, |controller, now| controller.handle_fencer_message(&reply, now));
+        let reply = Notification::of(&fencer::reply_to(&call.document("", *id), result)).expect("a result");
+        self.with(node, |controller, now| controller.handle_fencer_message(reply, now));
         self.run_until_idle();
     }
 
@@ -45,7 +45,8 @@ impl Cluster {
             if let Some(duration) = self.fencing_duration {
                 fencer::set_duration(&mut notification, duration);
             }
-            self.with(node, |controller, now| controller.handle_fencer_message(&notification, now));
+            let notification = Notification::of(&notification).expect("a notification");
+            self.with(node, |controller, now| controller.handle_fencer_message(notification, now));
         }
         self.run_until_idle();
     }

@@ -8,7 +8,7 @@ use crate::new::{stonith_api_delete, stonith_api_new};
 use crate::types::Stonith;
 use capi_ffi::pacemaker::{c_text, entry, log, results::describe, text};
 use core_agents::targets_in;
-use core_messages::fencer::{Options, Request, State, history_in};
+use core_messages::fencer::{Options, Request, State};
 use glib_sys::{GFALSE, GTRUE, gboolean};
 use std::ffi::{CStr, c_char, c_int};
 use std::ptr::null_mut;
@@ -23,29 +23,29 @@ const WATCHDOG: &str = "watchdog";
 const HISTORY_TIMEOUT: c_int = 120;
 
 /// A connection for one request. It ends on drop.
-struct Session {
+struct Connection {
     st: *mut Stonith,
     client: Rc<Client>,
 }
 
-impl Session {
+impl Connection {
     /// Connects to the fencer.
     ///
     /// # Errors
     /// A negative errno.
-    fn open() -> Result<Session, c_int> {
+    fn open() -> Result<Connection, c_int> {
         // SAFETY: stonith_api_new(): always safe; null or a new object
         let st = unsafe { stonith_api_new() };
         // SAFETY: null or of this library
-        let session = Session { st, client: unsafe { Client::of(st) }.ok_or(-libc::ENOMEM)? };
+        let connection = Connection { st, client: unsafe { Client::of(st) }.ok_or(-libc::ENOMEM)? };
         let mut fd = -1;
         // SAFETY: a local variable
-        unsafe { session.client.connect(Some(NAME), &raw mut fd) }?;
-        Ok(session)
+        unsafe { connection.client.connect(Some(NAME), &raw mut fd) }?;
+        Ok(connection)
     }
 }
 
-impl Drop for Session {
+impl Drop for Connection {
     fn drop(&mut self) {
         // SAFETY: of this library, and not used any more
         unsafe { stonith_api_delete(self.st) };
@@ -82,8 +82,8 @@ impl Node {
 fn kick(node: &Node, timeout: c_int, action: &str) -> c_int {
     const FUNCTION: &str = "stonith_api_kick";
     let described = node.describe();
-    let session = match Session::open() {
-        Ok(session) => session,
+    let connection = match Connection::open() {
+        Ok(connection) => connection,
         Err(code) => {
             let reason = format!("{} ({code})", describe(code));
             let line = format!("Connection failed, could not kick ({action}) node {described} : {reason}");
@@ -93,7 +93,7 @@ fn kick(node: &Node, timeout: c_int, action: &str) -> c_int {
     };
     let (target, options) = node.target();
     let request = Request::Fence { target: target.into(), action: action.to_owned(), tolerance: 0, delay: 0 };
-    let answer = session.client.request(request, (options | Options::ALLOW_SELF).bits(), timeout);
+    let answer = connection.client.request(request, (options | Options::ALLOW_SELF).bits(), timeout);
     let code = answer.map_or_else(|code| code, |answer| answer.code());
     if code == 0 {
         write_syslog(libc::LOG_NOTICE, FUNCTION, &format!("Node {described} kicked: {action}"));
@@ -107,15 +107,15 @@ fn kick(node: &Node, timeout: c_int, action: &str) -> c_int {
 /// Returns when a node was last fenced successfully, in seconds since 1970, or 0. With `in_progress`, returns the
 /// current time if the node is being fenced, and otherwise 0.
 fn last_fenced(node: &Node, in_progress: bool) -> Result<i64, c_int> {
-    let session = Session::open()?;
+    let connection = Connection::open()?;
     let (target, options) = node.target();
     let answer =
-        session.client.request(Request::History { target: Some(target.into()) }, options.bits(), HISTORY_TIMEOUT)?;
-    let Answer::Done(result, reply) = &answer else { return Err(ENOTCONN) };
-    if !result.is_success() {
+        connection.client.request(Request::History { target: Some(target.into()) }, options.bits(), HISTORY_TIMEOUT)?;
+    let Answer::Done(reply) = &answer else { return Err(ENOTCONN) };
+    if !reply.result.is_success() {
         return Err(answer.code());
     }
-    let operations = history_in(reply);
+    let operations = reply.history();
     if in_progress {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |now| now.as_secs().cast_signed());
         return Ok(if operations.iter().any(|operation| !operation.state.has_ended()) { now } else { 0 });
@@ -132,7 +132,7 @@ fn uses_watchdog_fencing(client: &Client, node: &str) -> bool {
     let answer = client.request(request, Options::SYNCHRONOUS.bits(), 0);
     match &answer {
         // without a list, all nodes do
-        Ok(Answer::Done(result, _)) if result.is_success() => result.output.as_deref().is_some_and(|list| {
+        Ok(Answer::Done(reply)) if reply.result.is_success() => reply.result.output.as_deref().is_some_and(|list| {
             list.is_empty() || targets_in(list).iter().any(|target| target.eq_ignore_ascii_case(node))
         }),
         _ => {
@@ -218,7 +218,7 @@ unsafe extern "C-unwind" fn stonith__watchdog_fencing_enabled_for_node_api(
             uses_watchdog_fencing(&client, &node)
         }
         Some(_) => false,
-        None => Session::open().is_ok_and(|session| uses_watchdog_fencing(&session.client, &node)),
+        None => Connection::open().is_ok_and(|connection| uses_watchdog_fencing(&connection.client, &node)),
     };
     if result { GTRUE } else { GFALSE }
 }
