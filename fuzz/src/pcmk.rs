@@ -2,11 +2,11 @@
 
 use crate::records::{self, Writer};
 use core_cib::Cib;
+use core_cib_manager::login::Login;
 use core_cib_manager::remote::LOGIN_MAX;
 use core_cib_manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Manager, Now, Setup, System};
 use core_cib_model::values::DateTime;
 use core_ipc::{Flags, HEADER_SIZE, StreamDecoder, decode, encode, encode_remote};
-use core_messages::cib::Login;
 use core_peers::{Compression, Host, Kind};
 use core_xml::{Document, Limits};
 use std::time::Duration;

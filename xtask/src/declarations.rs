@@ -58,11 +58,6 @@ fn last_identifier(text: &str) -> String {
     text.trim_end().rsplit(name).next().unwrap_or_default().to_owned()
 }
 
-/// Returns the declarations of `include/corosync/NAME`.
-pub fn of_header(name: &str) -> Result<Vec<Declaration>> {
-    of_header_in("corosync", name)
-}
-
 /// Returns the declarations of `include/FOLDER/NAME`.
 pub(crate) fn of_header_in(folder: &str, name: &str) -> Result<Vec<Declaration>> {
     let path = layout::root().join("include").join(folder).join(name);

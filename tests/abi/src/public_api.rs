@@ -72,7 +72,7 @@ fn declared_symbol(line: &str) -> Option<&str> {
     rest.split([' ', '(', ':']).next()
 }
 
-fn names_of_headers(folder: &Path) -> Result<Vec<PathBuf>> {
+pub(crate) fn names_of_headers(folder: &Path) -> Result<Vec<PathBuf>> {
     let names =
         layout::list_files(folder)?.into_iter().filter_map(|path| Some(path.strip_prefix(folder).ok()?.to_owned()));
     Ok(names.collect())
@@ -88,13 +88,17 @@ pub(crate) fn lacking(what: &str, expected: &BTreeSet<String>, found: &BTreeSet<
     }
 }
 
-/// Returns the declarations of all headers together, as Rust.
-fn declarations(names: &[PathBuf], folder: &Path) -> Result<BTreeSet<String>> {
+/// Returns C source that includes all of these headers.
+pub(crate) fn include_all(names: &[PathBuf]) -> String {
     // the deprecated parts are not meant to be included first
     let (late, early): (Vec<_>, Vec<_>) = names.iter().partition(|name| name.to_string_lossy().contains("compat"));
-    let text: String = early.iter().chain(&late).map(|name| format!("#include <{}>\n", name.display())).collect();
+    early.iter().chain(&late).map(|name| format!("#include <{}>\n", name.display())).collect()
+}
+
+/// Returns the declarations of all headers together, as Rust.
+fn declarations(names: &[PathBuf], folder: &Path) -> Result<BTreeSet<String>> {
     let all = layout::target()?.join("all-headers.h");
-    fs::write(&all, text).map_err(|error| format!("{}: {error}", all.display()))?;
+    fs::write(&all, include_all(names)).map_err(|error| format!("{}: {error}", all.display()))?;
 
     let mut flags = compiler_flags(folder)?;
     flags.push(WITHOUT_LATER.to_owned());

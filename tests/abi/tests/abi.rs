@@ -2,7 +2,7 @@
 
 use harness::{Test, abi};
 use std::path::Path;
-use system_abi::{headers, heartbeat_api, pages, public_api};
+use system_abi::{headers, heartbeat_api, licences, pages, prototypes, public_api};
 use xtask::{
     Result, debian_13,
     generation::{Generation, NEWER, OLDER},
@@ -19,9 +19,11 @@ fn main() -> std::process::ExitCode {
 fn tests() -> Vec<Test> {
     let mut tests = vec![
         Test::new("headers/corosync", |_| none_of(&headers::find_differences()?.1)),
+        Test::new("prototypes", |stage| none_of(&prototypes::find_differences(stage)?)),
         Test::new("api/heartbeat", compare_heartbeat),
         Test::new("api/debian-12", |stage| compare_pacemaker(stage, &OLDER, Path::new("/"))),
         Test::new("api/debian-13", |stage| compare_pacemaker(stage, &NEWER, &debian_13::system()?.root)),
+        Test::new("licences", |_| none_of(&licences::find_gpl_texts()?)),
         Test::new("pages/no-warnings", |_| none_of(&pages::groff_warnings(&pages::install_all()?)?.1)),
         Test::new("pages/one-for-each-program", |_| pages::check_programs(&pages::install_all()?)),
         Test::new("pages/one-for-each-of-upstreams", |_| none_of(&pages::missing(&pages::install_all()?)?)),

@@ -3,8 +3,8 @@
 use crate::SERVICES;
 use crate::disk::Disk;
 use crate::schemas::ThisHost;
+use core_cib_manager::login::Login;
 use core_cib_manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Exit, Manager, RawReply, System};
-use core_messages::cib::Login;
 use core_types::Level;
 use core_xml::{Document, Limits};
 use std::cell::{Cell, RefCell};

@@ -1,7 +1,7 @@
 //! Reads corosync's settings, grants the daemons access to it, and refuses its shutdown requests.
 
-use core_types::{CsError, Level};
 use core_cib_model::values::is_true;
+use core_types::{CsError, Level};
 use corosync_client::{
     EventSource,
     cfg::{Cfg, shutdown},

@@ -6,8 +6,8 @@ use crate::client::{Answer, Client, EINVAL};
 use crate::types::{History, Stonith};
 use capi_ffi::pacemaker::{Builder, allocate, entry, free, malloc_text, text};
 use core_agents::{ExecStatus, Outcome};
-use core_messages::fencer::{HistoryEntry, Options, Request, State, sort_history};
 use core_cib_model::values::NodeName;
+use core_messages::fencer::{HistoryEntry, Options, Request, State, sort_history};
 use std::ffi::{c_char, c_int, c_void};
 use std::ptr::{null, null_mut};
 

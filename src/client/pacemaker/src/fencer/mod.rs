@@ -52,10 +52,10 @@ mod wait;
 pub use asynchronous::AsyncClient;
 pub use blocking::{Client, forget_node};
 pub use core_agents::{ExecStatus, Outcome};
+pub use core_cib_model::values::NodeName;
 pub use core_messages::fencer::{
     Call, Details, Device, Event as Topic, FenceResult, HistoryEntry, Level, Offer, Options, Request, State, Target,
 };
-pub use core_cib_model::values::NodeName;
 pub use error::Error;
 pub use reply::Reply;
 pub use requests::Order;

@@ -1,7 +1,7 @@
 //! The calls that both clients offer as methods.
 
-use core_messages::fencer::{Call, Options, Request};
 use core_cib_model::values::NodeName;
+use core_messages::fencer::{Call, Options, Request};
 
 /// Timeout of fencing and of a search for devices, in seconds, as in `stonith_admin`.
 const DEFAULT_TIMEOUT: i32 = 120;

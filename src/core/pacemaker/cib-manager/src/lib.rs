@@ -13,6 +13,7 @@ mod access;
 mod calls;
 mod command;
 mod context;
+pub mod login;
 mod peers;
 pub mod remote;
 mod reply;

@@ -1,8 +1,8 @@
 //! Authenticates remote clients (`cib_remote_auth()`, `authenticate_user()`).
 
+use core_cib_manager::login::{Login, sanitize_for_log};
 use core_cib_manager::remote::{LOGIN_MAX, LOGIN_WITHIN};
 use core_ipc::StreamDecoder;
-use core_messages::cib::{Login, sanitize_for_log};
 use core_types::{Level, LogLine};
 use std::sync::Arc;
 use sys_pacemaker_daemon::{Ended, GROUP, RemoteLink};

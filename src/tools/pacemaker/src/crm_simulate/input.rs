@@ -1,8 +1,8 @@
 //! Reads CIBs, and upgrades them to a schema that the scheduler knows.
 
 use crate::base::Origin;
-use core_messages::exit;
 use core_cib::schema::{Acceptance, Refusal, Schemas};
+use core_messages::exit;
 use core_xml::Document;
 use pacemaker_client::{
     RequestError,

@@ -2,8 +2,8 @@
 
 use super::{Bench, Down, Fault, Outlook, evidence, timeouts::timeout_of};
 use crate::{Instance, advice, forecast::service_of, readiness::subjects::read_locations};
-use core_cib_model::values::INFINITY;
 use core_agents::FENCER_LOST;
+use core_cib_model::values::INFINITY;
 use core_scheduler::{Bond, Ground, Motive, Plan, Tense, enumerate};
 use core_status::{Role, RscId, Status, Task};
 use std::collections::BTreeSet;

@@ -3,7 +3,7 @@
 
 mod error;
 mod foreign;
-mod login;
+pub mod login;
 mod notification;
 mod operation;
 mod peer;
@@ -12,7 +12,7 @@ mod request;
 
 pub use error::CibError;
 pub use foreign::{changes_status, is_replacement, may_have_lost_states};
-pub use login::{Login, LoginError, login, sanitize_for_log};
+pub use login::login;
 pub use notification::{
     Kind, Notification, SECTIONS, SUBTYPE, UPDATE_RESULT, change, changes_in, concerns, patchset_in, replaced,
 };

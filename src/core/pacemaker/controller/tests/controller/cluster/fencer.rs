@@ -2,8 +2,8 @@
 
 use super::{ALL, Cluster};
 use core_agents::{ExecStatus, Outcome};
-use core_messages::fencer::{self, FenceResult, Fencing, Notification, Report, Request};
 use core_cib_model::values::NodeName;
+use core_messages::fencer::{self, FenceResult, Fencing, Notification, Report, Request};
 
 impl Cluster {
     /// Returns the targets of the requests to fence a node so far.
