@@ -3,13 +3,7 @@
 //! Unlike `cargo test`, this runs test programs in parallel, because most of them wait for daemons and timeouts. nextest would do
 //! that, too, but Debian does not package it, and it cannot count a test that finds at run time that it must be skipped.
 
-use super::{
-    counts::Counts,
-    list::Start,
-    programs::{self, TestProgram},
-    selection::Chosen,
-    skips::COUNTS_SKIPS,
-};
+use super::{counts::Counts, list::Start, programs::TestProgram, selection::Chosen, skips::COUNTS_SKIPS};
 use crate::{Result, build::SUITES, layout, pool, run::LINES_SHOWN, settings};
 use std::{
     collections::BTreeMap,
@@ -103,7 +97,7 @@ impl Job<'_> {
             Start::Test(..) => tests("--include-ignored", ""),
             Start::Run(name) => one(Command::new(layout::target()?.join(SUITES).join(name))),
             Start::Xtask => one(Command::new(layout::program()?)),
-            Start::Cargo => one(programs::cargo()),
+            Start::Cargo => one(crate::run::cargo()),
         })
     }
 

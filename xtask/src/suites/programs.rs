@@ -4,7 +4,6 @@ use super::list::Start;
 use crate::{Result, build::SUITES, layout, run};
 use serde_json::Value;
 use std::{
-    env,
     fs::{self, File},
     path::{Path, PathBuf},
 };
@@ -47,7 +46,7 @@ pub(super) fn build(starts: &[Start]) -> Result<Vec<TestProgram>> {
     }
 
     // With the whole workspace and any test, dependencies always get the same features, and are built only once.
-    let mut cargo = cargo();
+    let mut cargo = run::cargo();
     cargo.args(["build", "--profile", SUITES, "--workspace", "--test=manual"]).args(targets);
     cargo.args(["--message-format", "json-render-diagnostics"]);
 
@@ -58,15 +57,6 @@ pub(super) fn build(starts: &[Start]) -> Result<Vec<TestProgram>> {
         fs::read_to_string(&path).map_err(failed)?.lines().filter_map(parse_test_program).collect();
     programs.sort_by(|one, other| other.name.cmp(&one.name));
     Ok(programs)
-}
-
-/// Returns the cargo for the profile [`SUITES`].
-pub(super) fn cargo() -> std::process::Command {
-    let mut cargo = run::cargo();
-    if env::var_os("RUSTC_WRAPPER").is_none() {
-        cargo.env("RUSTC_WRAPPER", layout::root().join("xtask/rustc-for-tests"));
-    }
-    cargo
 }
 
 /// Parses one of cargo's JSON messages. `None` if it is not about a test program.
