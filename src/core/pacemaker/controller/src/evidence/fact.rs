@@ -90,6 +90,11 @@ impl Fact {
         Fact { role: Role::Started, key: key.clone(), stage: Stage::Arriving, task: Task::MigrateFrom }
     }
 
+    /// Returns whether this only stands in for an overwritten result. Any other fact says more, whatever its age.
+    pub(super) fn is_inferred(&self) -> bool {
+        self.stage == Stage::Sent && matches!(self.task, Task::Stop | Task::Demote)
+    }
+
     pub(super) fn is_active(&self) -> bool {
         self.role > Role::Stopped
     }

@@ -1,14 +1,13 @@
 //! The latest fact about each resource on each node.
 
 use super::fact::{Fact, Stage};
-use core_cib_model::{status::names, values::NodeName};
-
 use crate::{
     cib::{append, descendants},
     history::{Histories, HistoryEntry, Origin},
     operation::Operation,
 };
 use core_agents::ocf;
+use core_cib_model::{status::names, values::NodeName};
 use core_messages::controller::TransitionKey;
 use core_status::{Doubt, Role, Task, without_instance};
 use core_xml::Document;
@@ -93,8 +92,10 @@ impl Evidence {
 
     /// Stores a fact unless a later one is known.
     fn record(&mut self, node: &NodeName, resource: &str, fact: Fact, source: Source) {
-        let stays = |old: &Fact| source != Source::Live && fact.is_rival_of(old);
+        let is_alike = |old: &Fact| fact.is_inferred() == old.is_inferred();
+        let stays = |old: &Fact| source != Source::Live && is_alike(old) && fact.is_rival_of(old);
         let is_later = |old: &Fact| match source {
+            _ if !is_alike(old) => old.is_inferred(),
             Source::Live => fact.follows(old) != Some(false),
             Source::History => fact.supersedes(old),
             Source::Peer if old.key.transition < 0 => fact.supersedes(old),
@@ -167,9 +168,7 @@ impl Evidence {
         for (node, entries) in histories.iter() {
             // A controller that has started since has never seen the result that a pending entry overwrote.
             for entry in entries {
-                if let Some(fact) = Fact::of_overwritten(entry)
-                    && self.fact(node, entry.resource).is_none()
-                {
+                if let Some(fact) = Fact::of_overwritten(entry) {
                     self.record(node, entry.resource, fact, Source::History);
                 }
             }
