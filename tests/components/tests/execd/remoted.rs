@@ -265,7 +265,7 @@ fn newer_schemas_are_fetched_into_their_folder_and_nowhere_else() {
     let files =
         "<file path='pacemaker-9.0.rng'><![CDATA[<grammar/>]]></file><file path='../outside'><![CDATA[x]]></file>";
     let request = controller.answer(&format!(
-        "<reply cib_rc='0'><cib_calldata><schemas><schema>{files}</schema></schemas></cib_calldata></reply>"
+        "<reply cib_callid='2' cib_rc='0'><cib_calldata><schemas><schema>{files}</schema></schemas></cib_calldata></reply>"
     ));
     assert!(request.text(request.root(), Form::Compact).contains("<schema version=\"pacemaker-3.9\"/>"));
     await_success(&host, "grep -q 'schema files completed' /run/log");
