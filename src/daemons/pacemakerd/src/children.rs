@@ -38,6 +38,8 @@ pub(crate) fn start(daemon: Daemon, environment: &[(String, String)]) -> std::io
     let definition = daemon.definition();
     let user = match sys_os::user_ids(USER)? {
         _ if definition.is_root => None,
+        // As upstream does, stay root if that is the cluster's user. A user namespace would refuse to set the groups.
+        Some((0, _)) => None,
         Some((user, group)) => Some((USER, user, group)),
         None => return Err(std::io::Error::other(format!("there is no user {USER}"))),
     };

@@ -113,7 +113,8 @@ impl Executable {
             path: CString::new(path).map_err(|_| Errno::EINVAL)?,
             arguments: Strings::new(arguments.map(<[u8]>::to_vec))?,
             environment: self::environment(common.chain(program.environment.iter().copied()))?,
-            user: program.user,
+            // As upstream does, stay root if that is the user. A user namespace would refuse to set the groups.
+            user: program.user.filter(|ids| *ids != (0, 0)),
             file_limits,
             streams: [input.map(above_streams).transpose()?, Some(out_writer), Some(err_writer)],
         };
