@@ -1,5 +1,5 @@
 # make                 builds for release, and stages the result in target/stage
-# make demo            shows two virtual nodes, and a virtual IP that survives a power loss (as root)
+# make demo            shows two virtual nodes, and a virtual IP that survives a power loss
 # make playground      starts three virtual nodes to play with (as root); CIB=backup.xml rehearses yours
 #
 # make check           runs the tests for each change; as root, installs packages, but enables no service

@@ -44,7 +44,7 @@ pub(crate) fn packages_making(products: &[impl AsRef<str>]) -> Result<Vec<String
 /// Builds only what the demo runs, without optimisation: the daemons and corosync's libraries.
 pub(crate) fn build_for_demo() -> Result<()> {
     let libraries = layout::LIBRARIES.into_iter().map(|(name, _)| name);
-    let products: Vec<&str> = libraries.chain(layout::DAEMONS).chain(layout::TOOLS).collect();
+    let products: Vec<&str> = libraries.chain(layout::DAEMONS).chain(layout::TOOLS).chain([layout::SANDBOX]).collect();
     build_unoptimised(&products)
 }
 

@@ -125,9 +125,12 @@ pub fn names(program: &'static str) -> impl Iterator<Item = &'static str> {
 /// A program that replaces nothing. It has a unit and a manual page with its name.
 pub const VIEWER: &str = "cluster-status";
 
+/// The program that runs a command in a throw-away cluster. It needs no root, so it is installed in `bin`.
+pub const SANDBOX: &str = "systole-sandbox";
+
 /// Returns all programs for corosync and pacemaker, daemons first.
 pub fn programs() -> impl Iterator<Item = &'static str> {
-    DAEMONS.into_iter().chain([REMOTE_DAEMON, NOTIFIER]).chain(TOOLS).chain([VIEWER])
+    DAEMONS.into_iter().chain([REMOTE_DAEMON, NOTIFIER]).chain(TOOLS).chain([VIEWER, SANDBOX])
 }
 
 /// Folders to install into, with GNU's names. Unset ones follow from the prefix, as on Debian.
@@ -234,6 +237,8 @@ impl Layout {
         let is_daemon = name.starts_with("pacemaker-") && DAEMONS.contains(&name);
         let folder = if is_daemon {
             self.pacemaker_daemons()
+        } else if name == SANDBOX {
+            format!("{}/bin", self.prefix())
         } else if families::is_replacement(name) {
             self.heartbeat_daemons()
         } else {

@@ -26,6 +26,11 @@ pub fn for_rpm() -> Result<()> {
     ensure_installed(&crate::requirements::RPM)
 }
 
+/// Installs the missing packages for building and running a sandbox with Corosync.
+pub fn for_sandbox() -> Result<()> {
+    ensure_installed(&[&BUILD[..], &crate::requirements::SANDBOX].concat())
+}
+
 /// Installs the missing packages for the demo.
 pub fn for_demo() -> Result<()> {
     ensure_installed(&[&BUILD[..], &STACK].concat())

@@ -13,9 +13,9 @@ pub struct ProgramPage {
 }
 
 impl ProgramPage {
-    /// Finds a program's page in the folder `man`. It is in section 8, or in section 7 where the reference has it there.
+    /// Finds a program's page in the folder `man`. It is in section 8, in section 7 where upstream has it there, or in 1 if it is for all users.
     pub fn find(program: &'static str) -> Result<ProgramPage> {
-        let mut pages = [8, 7].into_iter().map(|section| ProgramPage { program, section });
+        let mut pages = [8, 7, 1].into_iter().map(|section| ProgramPage { program, section });
         pages.find(|page| page.source().is_file()).ok_or_else(|| format!("{program} has no manual page in man/"))
     }
 

@@ -74,6 +74,9 @@ pub(crate) const STACK: [Requirement; 9] = [
     require("modprobe", "kmod"),
 ];
 
+/// What a sandbox runs.
+pub(crate) const SANDBOX: [Requirement; 2] = [require("ip", "iproute2"), require("unshare", "util-linux")];
+
 /// What the playground needs, beside [`BUILD`] and [`STACK`].
 pub(crate) const PLAYGROUND: [Requirement; 9] = [
     require("/usr/lib/ocf/resource.d/pacemaker/Stateful", "pacemaker-resource-agents"),

@@ -2,7 +2,7 @@
 
 use clap::ValueEnum;
 use harness::hosts;
-use playground::demo::failover::{ADDRESS, await_ping_reply};
+use harness::virtual_ip::{ADDRESS, await_ping_reply};
 use std::{
     collections::BTreeMap,
     ffi::OsString,

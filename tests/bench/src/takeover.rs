@@ -5,7 +5,7 @@
 use super::daemons::{DAEMONS, Daemons};
 use super::repeats::{Plan, add_resources, await_resources};
 use super::table::{Figure, MEDIAN, Side, Table};
-use playground::demo::failover::{ADDRESS, await_ping_reply};
+use harness::virtual_ip::{ADDRESS, await_ping_reply};
 use std::{
     path::PathBuf,
     thread,

@@ -71,7 +71,8 @@ fn is_key_name(text: &str) -> bool {
 fn configuration_keys_in_sources() -> BTreeSet<String> {
     let sections = ["totem", "quorum", "logging", "nodelist", "system", "resources", "uidgid"];
     let mut files = sources("src/core/corosync/config/src");
-    let readers = ["log/src/config.rs", "corosync/engine/src/votequorum/config.rs", "corosync/engine/src/monitor/wd.rs"];
+    let readers =
+        ["log/src/config.rs", "corosync/engine/src/votequorum/config.rs", "corosync/engine/src/monitor/wd.rs"];
     files.extend(readers.map(|path| root().join("src/core").join(path)));
     let (mut keys, mut others) = (BTreeSet::new(), BTreeSet::new());
     for file in files {

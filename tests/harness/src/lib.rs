@@ -7,6 +7,7 @@ mod program;
 pub mod rings;
 pub mod soak;
 pub mod trials;
+pub mod virtual_ip;
 
 pub use libtest_mimic::Completion;
 pub use program::{Program, Test, select, stage};

@@ -1,8 +1,8 @@
 //! `make status ONLY=browser`: shows the page of cluster-status in Chromium, and that it follows a failover without being loaded again. All nodes
 //! must name the failover alike in their events, and tell a clean stop from a loss.
 
+use harness::virtual_ip::ADDRESS;
 use harness::{Test, hosts};
-use playground::demo::failover::ADDRESS;
 use std::collections::BTreeSet;
 use testkit::{
     cluster::{Cluster, Members, SYSTOLE, conf::NetworkSettings},

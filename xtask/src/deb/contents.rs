@@ -3,7 +3,7 @@
 use crate::{
     Result,
     install::{Content, Item, example_items, library_items, program_items},
-    layout::{self, LIBRARIES, Layout, REMOTE_DAEMON, TOOLS, VIEWER},
+    layout::{self, LIBRARIES, Layout, REMOTE_DAEMON, SANDBOX, TOOLS, VIEWER},
     pages::ProgramPage,
     stage::Stage,
 };
@@ -47,6 +47,8 @@ pub(super) enum Part {
     Program(&'static str),
     /// [`VIEWER`], which replaces nothing.
     Viewer,
+    /// [`SANDBOX`], which is no part of a node.
+    Sandbox,
 }
 
 /// Returns all packages.
@@ -57,8 +59,12 @@ pub(super) fn packages() -> Vec<Package> {
     };
     let program = |name: &'static str| Package {
         // names of packages cannot have underscores
-        name: format!("systole-{}", name.replace('_', "-")),
-        part: if name == VIEWER { Part::Viewer } else { Part::Program(name) },
+        name: format!("systole-{}", name.trim_start_matches("systole-").replace('_', "-")),
+        part: match name {
+            VIEWER => Part::Viewer,
+            SANDBOX => Part::Sandbox,
+            _ => Part::Program(name),
+        },
         family: match name {
             "crm_simulate" | "pacemaker-tools" => PACEMAKER_TOOLS,
             layout::NOTIFIER => Family { name, ..COROSYNC },
@@ -103,6 +109,7 @@ impl Package {
                 libraries.chain([loader_setting(&self.name, tree)]).chain(examples).collect()
             }
             Part::Program(name) => program_items(&layout, name, stage.program(name)),
+            Part::Sandbox => program_items(&layout, SANDBOX, stage.program(SANDBOX)),
             Part::Viewer => {
                 let unit = Layout::default().fill(include_str!("../../../conf/cluster-status.service.in"));
                 let mut items = program_items(&layout, VIEWER, stage.program(VIEWER));
@@ -120,6 +127,7 @@ impl Package {
             Part::Libraries(_) => Ok(Vec::new()),
             Part::Program(name) => layout::names(name).map(ProgramPage::find).collect(),
             Part::Viewer => Ok(vec![ProgramPage::find(VIEWER)?]),
+            Part::Sandbox => Ok(vec![ProgramPage::find(SANDBOX)?]),
         }
     }
 
@@ -129,6 +137,7 @@ impl Package {
             Part::Libraries(list) => list.iter().map(|(name, _)| *name).collect(),
             Part::Program(name) => vec![name],
             Part::Viewer => vec![VIEWER],
+            Part::Sandbox => vec![SANDBOX],
         }
     }
 
@@ -147,6 +156,16 @@ impl Package {
                 self.name
             );
         }
+        if matches!(self.part, Part::Sandbox) {
+            return format!(
+                "Package: {SANDBOX}\nArchitecture: any\nSection: devel\n\
+                 Depends: ${{shlibs:Depends}}, iproute2, procps, systole-corosync, systole-corosync-tools\n\
+                 Recommends: systole-standalone | systole, resource-agents\n\
+                 Description: runs a command in a throw-away cluster, by Systole\n \
+                 The cluster has real daemons, needs no root, and leaves nothing behind. It\n \
+                 is for testing programs and resource agents.\n{CREDIT}"
+            );
+        }
         let Family { name: project, from, before } = self.family;
         // sys/xml and sys/tls load them on first use
         let loaded = match project {
@@ -162,7 +181,7 @@ impl Package {
                      Programs load these libraries instead of Debian's, which stay installed:\n .\n{names}",
                 )
             }
-            Part::Viewer => String::new(),
+            Part::Viewer | Part::Sandbox => String::new(),
             Part::Program(name) if !layout::links(name).is_empty() => {
                 let names: String = layout::links(name).iter().map(|name| format!("  {name}\n")).collect();
                 format!(

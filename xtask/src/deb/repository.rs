@@ -30,7 +30,8 @@ fn fits(package: &Package, generation: &Generation) -> bool {
 
 /// Returns the package `systole`, which has no programs of its own.
 fn recipe(parts: &[Package]) -> Recipe {
-    let parts: Vec<String> = parts.iter().map(|part| format!("{} (= ${{binary:Version}})", part.name)).collect();
+    let of_nodes = parts.iter().filter(|part| !matches!(part.part, Part::Sandbox));
+    let parts: Vec<String> = of_nodes.map(|part| format!("{} (= ${{binary:Version}})", part.name)).collect();
     let control = format!(
         "Package: systole\nArchitecture: any\nSection: metapackages\nDepends: pacemaker | pacemaker-remote, {}\n\
          Description: corosync and pacemaker in Rust (metapackage)\n It installs all daemons, tools and libraries that lie over Debian's.\n\

@@ -118,6 +118,7 @@ pub(super) fn items(package: &Package, tree: &Path) -> Result<Vec<Item>> {
                 overrides(&format!("{UNIT_OVERRIDES}{VIEWER_OVERRIDES}")),
             ]
         }
+        Part::Sandbox => Vec::new(),
         Part::Libraries(list) => vec![
             no_restart,
             text("DEBIAN/triggers", "activate-noawait ldconfig\n"),

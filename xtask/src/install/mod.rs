@@ -174,6 +174,8 @@ pub(crate) fn example_items(layout: &Layout) -> Vec<Item> {
     for name in [
         "cib-watch.c",
         "cpg.c",
+        "failover.sh",
+        "failover.xml",
         "fence.c",
         "nodes.c",
         "quorum.c",

@@ -1,7 +1,8 @@
 //! The playground's prompt. It passes commands to the server, and runs those for a node on the user's terminal.
 
-use super::{nodes::ENVIRONMENT, server};
+use super::server;
 use nix::sys::termios::{SetArg, tcgetattr, tcsetattr};
+use sandbox::{nodes::ENVIRONMENT, orders::HELP};
 use std::{
     io::{self, BufRead, IsTerminal, Write},
     os::unix::net::UnixStream,
@@ -16,17 +17,9 @@ pub const PROMPT: &str = "playground> ";
 /// Timeout for a reply. It covers the start of a large cluster.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(600);
 
-const HELP: &str = "\
-status                        show the cluster, as the first running node sees it
-nodes                         list the nodes with their addresses, power and status pages
-shell NODE                    open a root shell; `client` is a host outside the cluster
-run NODE COMMAND              run one command, such as: run n1 pcs status
-off NODE, on NODE             cut a node's power, or boot it; a fenced node stays off
-stop NODE                     shut a node down cleanly
-cut NODE [PEER]               drop all packets between a node and one peer, or all hosts
-degrade NODE [PEER] PERCENT   drop this share of them
-delay MILLISECONDS            delay every packet
-heal                          remove all network faults
+/// The commands that the console adds to the orders.
+const OWN_HELP: &str = "\
+shell NODE                    open a root shell
 quit                          leave; so do Ctrl-C and Ctrl-D";
 
 /// A prompt for the playground with a name.
@@ -51,7 +44,7 @@ impl Console<'_> {
 
     /// Carries out commands until `quit` or the end of the input. In a script, the first failed command is an error.
     pub(super) fn run(&self) -> Result<()> {
-        println!("\n{}\n\n{HELP}\n", self.ask("nodes")?.text);
+        println!("\n{}\n\n{HELP}\n{OWN_HELP}\n", self.ask("nodes")?.text);
         loop {
             let _ignored = write!(io::stdout(), "{PROMPT}").and_then(|()| io::stdout().flush()); // closed pipe
             let mut line = Vec::new();
@@ -75,7 +68,7 @@ impl Console<'_> {
         let (verb, arguments) = split_word(line);
         match (verb, split_word(arguments)) {
             ("", _) => {}
-            ("help", _) => println!("{HELP}"),
+            ("help", _) => println!("{HELP}\n{OWN_HELP}"),
             ("shell", (node, "")) if !node.is_empty() => self.enter(node, "bash; true")?,
             ("run", (node, script)) if !script.is_empty() => self.enter(node, script)?,
             _ => println!("{}", self.ask(line)?.text),

@@ -11,7 +11,6 @@ extern crate xtask;
 pub mod cib_file;
 mod console;
 pub mod demo;
-mod nodes;
 mod page;
 pub mod rehearsal;
 pub mod server;
@@ -89,7 +88,7 @@ fn spawn_server(name: &str, stage: &Path) -> Result<Child> {
     let mut command = Command::new("setsid");
     command.args(["unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]);
     command.arg(layout::program()?).args(["playground-server", name]).arg(stage);
-    command.env_clear().envs(nodes::ENVIRONMENT).current_dir("/");
+    command.env_clear().envs(sandbox::nodes::ENVIRONMENT).current_dir("/");
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().map_err(|error| format!("setsid: {error}"))
 }
 

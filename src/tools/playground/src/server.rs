@@ -3,9 +3,16 @@
 //! A console connects to an abstract socket, which leaves no file behind, and sends one line. The reply is a line with `DONE` or
 //! `failed`, and a text.
 
-use super::{nodes::Nodes, rehearsal, setup::Setup};
-use core_types::{MILLIS, paths::PACEMAKER_FEATURES};
+use super::{
+    page, rehearsal,
+    setup::{NETWORK, Setup},
+};
+use core_types::paths::PACEMAKER_FEATURES;
 use nix::sys::socket::{getsockopt, sockopt::PeerCredentials};
+use sandbox::{
+    nodes::{Nodes, Plan},
+    orders,
+};
 use std::{
     io::{self, BufRead, BufReader, Read, Write},
     os::{
@@ -17,18 +24,28 @@ use std::{
     thread,
     time::Duration,
 };
-use virtual_hosts::network_conditions::{NetworkConditions, PathConditions};
+use virtual_hosts::cluster::power::install_script;
 use xtask::{Result, layout, run};
 
 /// The server's last line of output.
 pub(super) const READY: &str = "ready";
 pub(super) const DONE: &str = "done";
 
+/// The directory with the scripts, the settings and the nodes' disks, in the server's own file system.
+const HOME: &str = "/playground";
+
+const SCRIPTS: [(&str, &str); 3] = [
+    ("agent", include_str!("files/agent")),
+    ("alert", include_str!("files/alert")),
+    ("boot.local", include_str!("files/boot.local")),
+];
+
+/// The port of the first node's page. The others follow it.
+const FIRST_PORT: u16 = 9671;
+
 /// Maximum length of a request in bytes.
 const REQUEST_MAX: u64 = 4096;
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
-/// Maximum delay of packets in milliseconds.
-const DELAY_MAX: u32 = 10_000;
 
 pub(crate) fn address(name: &str) -> io::Result<SocketAddr> {
     SocketAddr::from_abstract_name(format!("systole-playground-{name}"))
@@ -66,7 +83,7 @@ pub fn serve(name: &str, stage: &Path) -> Result<()> {
         .arg(layout::root())
         .arg(PACEMAKER_FEATURES);
     run::output(&mut sandbox).map_err(|reason| format!("can't create the nodes' file system: {reason}"))?;
-    let nodes = &Nodes::start(setup)?;
+    let nodes = &start_nodes(setup)?;
     println!("{READY}");
 
     // A shutdown can take minutes, during which another console may want to cut the power.
@@ -76,6 +93,34 @@ pub fn serve(name: &str, stage: &Path) -> Result<()> {
         }
     });
     Ok(())
+}
+
+/// Boots all hosts, and waits until every node has joined the cluster.
+fn start_nodes(setup: Setup) -> Result<Nodes> {
+    let home = Path::new(HOME);
+    let mut nodes = Nodes::create(Plan {
+        home,
+        disks: home.join("disks"),
+        names: setup.nodes.iter().map(|node| node.name.clone()).collect(),
+        network: NETWORK,
+        corosync_conf: setup.corosync_conf(),
+        has_pacemaker: true,
+    })?;
+
+    for (name, script) in SCRIPTS {
+        install_script(home, name, script).map_err(|error| format!("{HOME}/{name}: {error}"))?;
+    }
+    for (host, port) in (0..setup.nodes.len()).zip(FIRST_PORT..) {
+        let socket = nodes.lan().disk(host, "page");
+        let address = page::forward(port, socket).map_err(|error| format!("the status page: {error}"))?;
+        nodes.set_remark(host, format!("http://{address}/"));
+    }
+    if let Some(stubs) = setup.stubs {
+        run::output(Command::new("sh").args(["-ec", include_str!("files/stubs.sh"), "sh"]).args(stubs))?;
+    }
+
+    nodes.start(Some(&setup.cib))?;
+    Ok(nodes)
 }
 
 fn answer(nodes: &Nodes, mut stream: &UnixStream) -> io::Result<()> {
@@ -91,38 +136,10 @@ fn answer(nodes: &Nodes, mut stream: &UnixStream) -> io::Result<()> {
 }
 
 fn execute(nodes: &Nodes, words: &[&str]) -> Result<String> {
-    match *words {
-        ["status"] => nodes.status(),
-        ["nodes"] => Ok(nodes.describe()),
-        ["entrance", host] => nodes.entrance(host),
-        ["on", node] => nodes.power_on(node).map(|()| format!("{node} is booting")),
-        ["off", node] => nodes.power_off(node).map(|()| format!("{node} is off")),
-        ["stop", node] => nodes.shut_down(node).map(|()| format!("{node} has shut down")),
-        ["cut", node, ref peers @ ..] => {
-            nodes.set_links(node, peers, PathConditions::CUT)?;
-            Ok("the link is cut".to_owned())
-        }
-        ["degrade", node, ref peers @ .., percent] => {
-            let percent = parse_number(percent, "%", 100)?;
-            nodes.set_links(node, peers, PathConditions { loss: percent * 10, ..PathConditions::OPEN })?;
-            Ok(format!("the link drops {percent}% of its packets"))
-        }
-        ["delay", time] => {
-            let milliseconds = parse_number(time, "ms", DELAY_MAX)?;
-            let delay = u64::from(milliseconds) * MILLIS;
-            nodes.lan().set_conditions(0, NetworkConditions { delay, ..NetworkConditions::default() });
-            Ok(format!("every packet takes {milliseconds} ms"))
-        }
-        ["heal"] => {
-            nodes.lan().heal_all();
-            Ok("the network has no faults".to_owned())
-        }
-        _ => Err(format!("unknown or incomplete command `{}`; type help for the list", words.join(" "))),
-    }
-}
+    let ["entrance", host] = words else { return orders::execute(nodes, words) };
 
-/// Parses a number that may be followed by its unit.
-fn parse_number(text: &str, unit: &str, max: u32) -> Result<u32> {
-    let number = text.strip_suffix(unit).unwrap_or(text).parse().ok();
-    number.filter(|number| *number <= max).ok_or_else(|| format!("`{text}` is not a whole number from 0 to {max}"))
+    // These words, put before a command, run it on the host.
+    let command = nodes.command(nodes.find_host(host)?, "env")?;
+    let words = std::iter::once(command.get_program()).chain(command.get_args());
+    Ok(words.map(|word| word.to_string_lossy()).collect::<Vec<_>>().join(" ") + " --chdir=/root")
 }

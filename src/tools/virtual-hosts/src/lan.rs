@@ -3,7 +3,7 @@
 //!
 //! Hosts and networks are counted from 0. Host `h` is called `n{h+1}`. On network `n` it has the device `e{n}` with [`address`]
 //! and [`address6`]. A network is a [`Switch`] of this process, or one of the kernel's bridges for benchmarks: no packet leaves
-//! it. Needs root, TAP devices or the kernel's bridges, iproute2 and util-linux: [`skip_reason`] names what is missing.
+//! it. Needs root, if only of a user namespace, iproute2 and util-linux: [`skip_reason`] names what is missing.
 
 use crate::{
     host::{Host, Outcome, System},
@@ -12,20 +12,22 @@ use crate::{
     switch::Switch,
 };
 use std::{
+    collections::BTreeMap,
     ffi::OsStr,
-    fs::{self, File},
-    io,
+    fs, io,
     net::{Ipv4Addr, Ipv6Addr, UdpSocket},
     path::{Path, PathBuf},
     process::Command,
 };
-use sys_namespaces::tap::Tap;
+use sys_namespaces::network::{self, Port};
+
+pub use crate::rights::missing_rights;
 
 /// Folders whose content a host loses with its power. `/tmp` is this machine's, because build results may be there.
 const VOLATILE: [&str; 2] = ["/run", "/dev/shm"];
 
 /// Folders on each host's own disk, if its system has them.
-const DISK: [&str; 8] = [
+pub const DISK: [&str; 8] = [
     "/etc/corosync",
     "/etc/pacemaker",
     "/var/lib/corosync",
@@ -35,9 +37,6 @@ const DISK: [&str; 8] = [
     "/var/log/cluster",
     "/var/log/crmsh",
 ];
-
-/// Number of frames that a host's device queues for the switch. It drops further ones instead of blocking.
-const QUEUE: usize = 20_000;
 
 /// Time limit for setting up a device, in seconds.
 const TIMEOUT: u32 = 10;
@@ -59,16 +58,10 @@ fn octet(number: usize) -> u8 {
     u8::try_from(number).unwrap_or(u8::MAX)
 }
 
-/// Returns which rights or packages virtual hosts lack here, or `None` if they lack none.
+/// Returns which rights, packages or kernel modules virtual hosts lack here, or `None` if they lack none.
 #[must_use]
 pub fn skip_reason() -> Option<String> {
-    rights::missing_for_namespaces().or_else(missing_tap_device)
-}
-
-/// Returns the part of [`skip_reason`] that no package can provide.
-#[must_use]
-pub fn missing_rights() -> Option<String> {
-    rights::missing_rights().or_else(missing_tap_device)
+    rights::missing_for_namespaces().or_else(|| missing_device("e0 type veth peer name e1", "veth"))
 }
 
 /// Fails with [`missing_rights`]. A suite that could not run must not pass.
@@ -76,19 +69,17 @@ pub fn require_rights() -> Result<(), String> {
     missing_rights().map_or(Ok(()), |reason| Err(format!("can't start virtual hosts: {reason}")))
 }
 
-fn missing_tap_device() -> Option<String> {
-    let error = File::options().read(true).write(true).open(sys_namespaces::tap::DEVICE).err()?;
-    Some(format!("{}: {error} (modprobe tun; in a container, pass the device in)", sys_namespaces::tap::DEVICE))
-}
-
-/// Returns which rights, packages or kernel modules virtual hosts on bridges lack here, or `None` if they lack none.
+/// Does the same as [`skip_reason`] for virtual hosts on bridges.
 #[must_use]
 pub fn missing_bridges() -> Option<String> {
-    rights::missing_for_namespaces().or_else(|| {
-        let probe = "ip link add b0 type bridge && ip link add e0 type veth peer name e1";
-        let outcome = Outcome::of(&Command::new("unshare").args(["--net", "sh", "-c", probe]).output().ok()?);
-        (!outcome.success()).then(|| format!("{} (modprobe -a bridge veth)", outcome.stderr.trim()))
-    })
+    skip_reason().or_else(|| missing_device("b0 type bridge", "bridge"))
+}
+
+/// Returns why `ip link add` fails for a device that needs this kernel module.
+fn missing_device(device: &str, module: &str) -> Option<String> {
+    let mut probe = Command::new("unshare");
+    let outcome = Outcome::of(&probe.args(["--net", "ip", "link", "add"]).args(device.split(' ')).output().ok()?);
+    (!outcome.success()).then(|| format!("{} (modprobe {module})", outcome.stderr.trim()))
 }
 
 /// The state of a host's disk when the host starts again.
@@ -111,63 +102,69 @@ pub struct Lan {
     disks: PathBuf,
 }
 
-/// The connection between the hosts.
+/// The connection between the hosts. Each of their devices is a veth, whose other end is on the hub.
 #[derive(Debug)]
-enum Fabric {
-    /// A switch that can cause any fault.
-    Switch(Switch),
-    /// A host with a bridge for each network: as fast as the kernel, and without faults.
-    Bridges(Host),
+struct Fabric {
+    /// Forwards the frames, and can cause any fault. Without it, the hub has the bridges `b0`, `b1` and so on, which are as fast as
+    /// the kernel.
+    switch: Option<Switch>,
+    hub: Host,
+    /// The name on the hub of each host's device, by host and network.
+    ends: BTreeMap<(usize, usize), String>,
+    /// The number of devices so far. The kernel removes those of a dead host with a delay, so no name is used twice.
+    count: usize,
 }
 
 impl Fabric {
-    /// Starts a host with a kernel bridge for each network: `b0`, `b1` and so on.
+    fn start(switch: Option<Switch>) -> io::Result<Fabric> {
+        Ok(Fabric { switch, hub: Host::boot("hub", None, &VOLATILE, None)?, ends: BTreeMap::new(), count: 0 })
+    }
+
     fn start_bridges(networks: usize) -> io::Result<Fabric> {
-        let host = Host::boot("bridges", None, &VOLATILE, None)?;
+        let fabric = Fabric::start(None)?;
         for network in 0..networks {
-            let script = "ip link add b$0 type bridge && ip link set b$0 up";
-            run_checked(&host, &["sh", "-c", script, &network.to_string()])?;
+            fabric.configure_hub(&format!("link add b{network} up type bridge"))?;
         }
-        Ok(Fabric::Bridges(host))
+        Ok(fabric)
     }
 
-    /// Creates the device of the host with this index on a network: a TAP device at the switch, or a veth at the
-    /// bridge.
-    fn plug(&self, host: &Host, index: usize, network: usize) -> io::Result<()> {
-        match self {
-            Fabric::Switch(switch) => switch.plug(network, index, Tap::create(host.network()?, &device_name(network))?),
-            Fabric::Bridges(bridges) => {
-                let script = "ip link add $0 netns $1 type veth peer name $2 && ip link set $2 master $3 up";
-                let command = [
-                    device_name(network),
-                    host.pid().to_string(),
-                    bridge_port_name(index, network),
-                    format!("b{network}"),
-                ];
-                // Uses this machine's process ids: only the network is the bridges'.
-                let run = move || Command::new("sh").args(["-c", script]).args(command).output();
-                let outcome = Outcome::of(&sys_namespaces::tap::inside(bridges.network()?, run)?);
-                if outcome.success() { Ok(()) } else { Err(io::Error::other(outcome.stderr.trim().to_owned())) }
+    /// Runs `ip` in the hub's network. Process ids are this machine's.
+    fn configure_hub(&self, arguments: &str) -> io::Result<()> {
+        let mut ip = Command::new("ip");
+        ip.args(arguments.split(' '));
+        let outcome = Outcome::of(&network::inside(self.hub.network()?, move || ip.output())?);
+        if outcome.success() { Ok(()) } else { Err(io::Error::other(outcome.stderr.trim().to_owned())) }
+    }
+
+    /// Creates the device of the host with this index on a network.
+    fn plug(&mut self, host: &Host, index: usize, network: usize) -> io::Result<()> {
+        self.count += 1;
+        let device = device_name(network);
+        let end = format!("p{}", self.count);
+        self.configure_hub(&format!("link add {device} netns {} type veth peer name {end}", host.pid()))?;
+
+        if let Some(switch) = &self.switch {
+            // Without an address, the hub itself sends nothing.
+            if Path::new("/proc/sys/net/ipv6").exists() {
+                self.configure_hub(&format!("link set {end} addrgenmode none"))?;
             }
+            self.configure_hub(&format!("link set {end} up"))?;
+            network::disable_offloading(host.network()?, &device)?;
+            switch.plug(network, index, Port::open(self.hub.network()?, &end)?)?;
+        } else {
+            self.configure_hub(&format!("link set {end} master b{network} up"))?;
         }
+        self.ends.insert((index, network), end);
+        Ok(())
     }
 
-    /// Removes a host's device, if it has one.
-    fn unplug(&self, index: usize, network: usize) {
-        match self {
-            Fabric::Switch(switch) => switch.unplug(network, index),
-            Fabric::Bridges(bridges) => {
-                // The host may have no device yet.
-                let _ignored = run_checked(bridges, &["ip", "link", "del", &bridge_port_name(index, network)]);
-            }
-        }
-    }
-
-    /// Returns the switch, or `None` for bridges.
-    fn switch(&self) -> Option<&Switch> {
-        match self {
-            Fabric::Switch(switch) => Some(switch),
-            Fabric::Bridges(_) => None,
+    /// Disconnects a host's device, if it has one.
+    fn unplug(&mut self, index: usize, network: usize) {
+        let Some(end) = self.ends.remove(&(index, network)) else { return };
+        match &self.switch {
+            Some(switch) => switch.unplug(network, index),
+            // The host may have reset itself, which has removed the device.
+            None => drop(self.configure_hub(&format!("link del {end}"))),
         }
     }
 }
@@ -175,11 +172,6 @@ impl Fabric {
 /// Returns the name of a host's device on a network.
 fn device_name(network: usize) -> String {
     format!("e{network}")
-}
-
-/// Returns the name of the other end of a host's device, at the bridge.
-fn bridge_port_name(host: usize, network: usize) -> String {
-    format!("p{network}x{host}")
 }
 
 /// Runs a setup command on a host for at most [`TIMEOUT`] seconds. Fails with its standard error unless it succeeds.
@@ -197,7 +189,7 @@ impl Lan {
 
     /// Like [`Lan::start`], with a host for each system. `None` stands for this machine's.
     pub fn start_systems(systems: Vec<Option<System>>, networks: usize, seed: u64, disks: &Path) -> io::Result<Lan> {
-        Lan::boot_hosts(Fabric::Switch(Switch::start(networks, seed)?), systems, networks, disks)
+        Lan::boot_hosts(Fabric::start(Some(Switch::start(networks, seed)?))?, systems, networks, disks)
     }
 
     /// Starts hosts on the kernel's bridges. Power loss is the only possible fault.
@@ -233,7 +225,7 @@ impl Lan {
 
     /// Returns a UDP socket of this process on a host, bound to the host's IPv4 address on a network and to any port.
     pub fn socket(&self, host: usize, network: usize) -> io::Result<UdpSocket> {
-        sys_namespaces::tap::inside(self.host(host)?.network()?, move || UdpSocket::bind((address(host, network), 0)))
+        network::inside(self.host(host)?.network()?, move || UdpSocket::bind((address(host, network), 0)))
     }
 
     /// Returns the path on this machine of a file on a host's disk. The host need not have power.
@@ -275,16 +267,15 @@ impl Lan {
     }
 
     /// Connects a host to a network and sets its addresses. Its hardware address is always the same.
-    fn connect(&self, host: &Host, index: usize, network: usize) -> io::Result<()> {
+    fn connect(&mut self, host: &Host, index: usize, network: usize) -> io::Result<()> {
         let name = device_name(network);
         self.fabric.plug(host, index, network)?;
         let hardware = format!("02:00:00:00:{:02x}:{:02x}", octet(network), octet(index + 1));
         let addresses = [format!("{}/24", address(index, network)), format!("{}/64", address6(index, network))];
         let script = "set -e
-          ip link set $0 address $1; ip addr add $2 brd + dev $0; ip link set $0 txqueuelen $4; ip link set $0 up
+          ip link set $0 address $1; ip addr add $2 brd + dev $0; ip link set $0 up
           [ ! -d /proc/sys/net/ipv6 ] || ip addr add $3 dev $0 nodad";
-        let queue = QUEUE.to_string();
-        let command = ["sh", "-c", script, &name, &hardware, &addresses[0], &addresses[1], &queue];
+        let command = ["sh", "-c", script, &name, &hardware, &addresses[0], &addresses[1]];
         run_checked(host, &command).map_err(|error| io::Error::other(format!("{name}: {error}")))
     }
 
@@ -326,14 +317,14 @@ impl Lan {
 
     /// Sets the faults for frames on a network: loss, copies, delay, jitter, frames held back.
     pub fn set_conditions(&self, network: usize, conditions: NetworkConditions) {
-        if let Some(switch) = self.fabric.switch() {
+        if let Some(switch) = &self.fabric.switch {
             switch.set_conditions(network, conditions);
         }
     }
 
     /// Sets the faults for frames from one host to another on a network. Does nothing on bridges.
     pub fn set_path(&self, network: usize, from: usize, to: usize, conditions: PathConditions) {
-        if let Some(switch) = self.fabric.switch() {
+        if let Some(switch) = &self.fabric.switch {
             switch.set_path(network, from, to, conditions);
         }
     }

@@ -71,6 +71,12 @@ impl PathConditions {
     /// A path on which nothing arrives.
     pub const CUT: PathConditions = PathConditions { loss: 0, mtu: 0 };
 
+    /// Returns whether no packet arrives.
+    #[must_use]
+    pub fn is_cut(self) -> bool {
+        self == PathConditions::CUT || self.loss >= 1000
+    }
+
     /// Returns whether a packet of this length arrives.
     pub fn passes(self, length: usize, random: &mut Random) -> bool {
         self != PathConditions::CUT && length <= self.mtu && (self.loss == 0 || !random.permille(self.loss))

@@ -1,4 +1,4 @@
-//! A network switch in userspace. It forwards frames between TAP devices. It can lose, delay, copy and reorder them, as a seed
+//! A network switch in userspace. It forwards frames between the hosts' veths. It can lose, delay, copy and reorder them, as a seed
 //! decides.
 //!
 //! One thread forwards for all networks. It learns addresses like a real switch, and sends frames for unknown ones to all
@@ -21,7 +21,7 @@ use std::{
     thread::{self, JoinHandle},
     time::{Duration, Instant},
 };
-use sys_namespaces::tap::Tap;
+use sys_namespaces::network::Port as Device;
 
 /// Maximum size of a frame: 1,500 bytes, the Ethernet header and a VLAN tag.
 const FRAME_MAX: usize = 1518;
@@ -36,7 +36,7 @@ const BATCH: usize = 64;
 const ADDRESSES_MAX: usize = 1024;
 
 /// The error when reading from a device whose host has ended.
-const GONE: i32 = nix::errno::Errno::EBADFD as i32;
+const GONE: i32 = nix::errno::Errno::ENETDOWN as i32;
 
 /// A port: the index of its network, and its index there.
 type Port = (usize, usize);
@@ -66,7 +66,7 @@ struct State {
 /// A network: its ports, its faults and the frames under way.
 #[derive(Debug, Default)]
 struct Network {
-    ports: BTreeMap<usize, Arc<Tap>>,
+    ports: BTreeMap<usize, Arc<Device>>,
     conditions: NetworkConditions,
     /// The faults of single paths: from a port, to a port.
     paths: BTreeMap<(usize, usize), PathConditions>,
@@ -91,9 +91,9 @@ impl Switch {
     }
 
     /// Connects a device to a port. Replaces the previous one.
-    pub fn plug(&self, network: usize, port: usize, tap: Tap) -> io::Result<()> {
+    pub fn plug(&self, network: usize, port: usize, device: Device) -> io::Result<()> {
         if let Some(network) = self.shared.lock().networks.get_mut(network) {
-            network.ports.insert(port, Arc::new(tap));
+            network.ports.insert(port, Arc::new(device));
         }
         self.shared.changed.write(1).map(drop).map_err(io::Error::from)
     }
@@ -154,15 +154,16 @@ impl Shared {
             };
             let ready = self.wait(&ports, wait);
             let mut state = self.lock();
-            for (port, tap) in ready {
-                state.read_frames(port, &tap);
+            for (port, device) in ready {
+                state.read_frames(port, &device);
             }
         }
     }
 
     /// Waits until a frame has come or is due, or something has changed. Returns the ports that have frames.
-    fn wait(&self, ports: &[(Port, Arc<Tap>)], wait: Option<Duration>) -> Vec<(Port, Arc<Tap>)> {
-        let mut fds: Vec<PollFd> = ports.iter().map(|(_, tap)| PollFd::new(tap.as_fd(), PollFlags::POLLIN)).collect();
+    fn wait(&self, ports: &[(Port, Arc<Device>)], wait: Option<Duration>) -> Vec<(Port, Arc<Device>)> {
+        let mut fds: Vec<PollFd> =
+            ports.iter().map(|(_, device)| PollFd::new(device.as_fd(), PollFlags::POLLIN)).collect();
         fds.push(PollFd::new(self.changed.as_fd(), PollFlags::POLLIN));
         // A signal or a lack of memory ends the wait early. The caller then waits again.
         let _ignored = ppoll(&mut fds, wait.map(TimeSpec::from_duration), None);
@@ -177,9 +178,9 @@ impl Shared {
 
 impl State {
     /// Returns all connected ports of all networks, each with its device.
-    fn ports(&self) -> Vec<(Port, Arc<Tap>)> {
+    fn ports(&self) -> Vec<(Port, Arc<Device>)> {
         let of = |(at, network): (usize, &Network)| {
-            network.ports.iter().map(|(port, tap)| ((at, *port), Arc::clone(tap))).collect::<Vec<_>>()
+            network.ports.iter().map(|(port, device)| ((at, *port), Arc::clone(device))).collect::<Vec<_>>()
         };
         self.networks.iter().enumerate().flat_map(of).collect()
     }
@@ -191,20 +192,20 @@ impl State {
 
     /// Reads up to [`BATCH`] frames from a port and schedules their delivery. Disconnects the device if its host has
     /// ended.
-    fn read_frames(&mut self, port: Port, tap: &Arc<Tap>) {
+    fn read_frames(&mut self, port: Port, device: &Arc<Device>) {
         let mut buffer = [0; FRAME_MAX];
         for _ in 0..BATCH {
             let now = self.now();
             let Some(network) = self.networks.get_mut(port.0) else { return };
             // A host that lost its power during the wait still closes its connections.
-            if !network.is_plugged(port.1, tap) {
+            if !network.is_plugged(port.1, device) {
                 return;
             }
-            match tap.receive(&mut buffer) {
+            match device.receive(&mut buffer) {
                 Ok(Some(frame)) => network.queue_frame(port.1, frame, now, &mut self.random),
                 // There are no more frames, or the device is down.
                 Ok(None) => return,
-                Err(error) if error.raw_os_error() == Some(GONE) => return network.unplug(port.1, tap),
+                Err(error) if error.raw_os_error() == Some(GONE) => return network.unplug(port.1, device),
                 Err(_) => return,
             }
         }
@@ -216,9 +217,9 @@ impl State {
         let mut next = None;
         for network in &mut self.networks {
             while let Some((_, _, port, frame)) = network.pop_due(now) {
-                if let Some(tap) = network.ports.get(&port) {
+                if let Some(device) = network.ports.get(&port) {
                     // A host whose queue is full loses the frame, as on any network.
-                    let _ignored = tap.send(&frame);
+                    let _ignored = device.send(&frame);
                 }
             }
             let due = network.queue.peek().map(|Reverse(flight)| flight.0);
@@ -230,13 +231,13 @@ impl State {
 
 impl Network {
     /// Returns whether a port has this device.
-    fn is_plugged(&self, port: usize, tap: &Arc<Tap>) -> bool {
-        self.ports.get(&port).is_some_and(|now| Arc::ptr_eq(now, tap))
+    fn is_plugged(&self, port: usize, device: &Arc<Device>) -> bool {
+        self.ports.get(&port).is_some_and(|now| Arc::ptr_eq(now, device))
     }
 
     /// Disconnects a device unless another one has replaced it.
-    fn unplug(&mut self, port: usize, tap: &Arc<Tap>) {
-        if self.is_plugged(port, tap) {
+    fn unplug(&mut self, port: usize, device: &Arc<Device>) {
+        if self.is_plugged(port, device) {
             self.ports.remove(&port);
         }
     }

@@ -4,8 +4,8 @@ expect() {
   [ "$found" = "$2" ] || { echo "$1: expected '$2', found '$found'" && exit 1; }
 }
 
-expect interfaces 'e0 lo' "$(ip -brief link show up | cut -d ' ' -f 1)"
-expect 'TAP devices' e0 "$(ip -brief link show type tun | cut -d ' ' -f 1)"
+expect interfaces 'e0 lo' "$(ip -brief link show up | sed 's/[@ ].*//')"
+expect veths e0 "$(ip -brief link show type veth | cut -d @ -f 1)"
 expect 'IPv4 routes' 10.77.0.0/24 "$(ip -4 route | cut -d ' ' -f 1)"
 expect gateways '' "$(ip route show table all | grep -e via -e default)"
 expect 'block devices' '' "$(find /dev -type b)"

@@ -1,5 +1,6 @@
 //! Builds a copy of the host's directory tree whose changes stay in memory.
 
+use crate::mount::mount;
 use libc::{MS_BIND, MS_NODEV, MS_NOEXEC, MS_RDONLY, MS_REC, MS_REMOUNT, MS_SLAVE, c_ulong};
 use nix::{
     errno::Errno,
@@ -8,12 +9,8 @@ use nix::{
 };
 use std::{
     env::set_current_dir,
-    ffi::CString,
     fs, io,
-    os::unix::{
-        ffi::OsStrExt,
-        fs::{MetadataExt, chown},
-    },
+    os::unix::fs::{MetadataExt, chown},
     path::{Path, PathBuf},
 };
 
@@ -23,17 +20,6 @@ const ROOT: &str = "/proc/root";
 /// Limits what the program can write.
 const SCRATCH_OPTIONS: &str = "size=64m,mode=755";
 const HARMLESS_DEVICES: [&str; 5] = ["/dev/null", "/dev/zero", "/dev/full", "/dev/random", "/dev/urandom"];
-
-fn mount(source: impl AsRef<Path>, target: &Path, kind: &str, flags: c_ulong, options: &str) -> io::Result<()> {
-    let from = CString::new(source.as_ref().as_os_str().as_bytes())?;
-    let to = CString::new(target.as_os_str().as_bytes())?;
-    let kind = CString::new(kind)?;
-    let options = CString::new(options)?;
-
-    // SAFETY: all pointers are to C strings that outlive the call.
-    Errno::result(unsafe { libc::mount(from.as_ptr(), to.as_ptr(), kind.as_ptr(), flags, options.as_ptr().cast()) })?;
-    Ok(())
-}
 
 /// Returns the place of a path in the copy.
 fn inside(path: &Path) -> PathBuf {

@@ -17,7 +17,7 @@ const EVENTS: [(&str, &str); 6] = [
 
 /// Builds the simulator and prints the timeline of its failover. `reason` says why there are no virtual hosts.
 pub(super) fn show(reason: &str) -> Result<()> {
-    println!("\n2. Building the simulator, without optimisation");
+    println!("\nBuilding the simulator, without optimisation");
     run::logged(
         "building",
         run::cargo()
@@ -26,10 +26,7 @@ pub(super) fn show(reason: &str) -> Result<()> {
     )?;
     let trace = run::output(Command::new(layout::target()?.join("demo").join(SIMULATOR)).arg("failover"))?;
 
-    println!(
-        "\n3. SIMULATED failover of two nodes, in simulated seconds since the power loss\n\n{}",
-        timeline(&trace)?
-    );
+    println!("\nSIMULATED failover of two nodes, in simulated seconds since the power loss\n\n{}", timeline(&trace)?);
     println!(
         "This was SIMULATED. Systole's Corosync and Pacemaker code made the decisions, but the clock, the network, the agents\n\
          and the fence device were models, so the times are not measurements.\n{}",
@@ -38,12 +35,9 @@ pub(super) fn show(reason: &str) -> Result<()> {
     Ok(())
 }
 
-/// Says what is missing for real daemons, and how to provide it.
+/// Says what is missing for real daemons.
 pub(super) fn describe_lack(reason: &str) -> String {
-    format!(
-        "Real daemons can't run here: {reason}.\n\
-         They need root, CAP_SYS_ADMIN, CAP_NET_ADMIN and /dev/net/tun, as in a privileged container."
-    )
+    format!("A real failover can't run here: {reason}.")
 }
 
 /// Checks that the trace of a built simulator has all events of the timeline.

@@ -17,9 +17,9 @@ done
 
 # The nodes get no disks and no watchdog.
 cd root
-mkdir -p dev/net dev/pts dev/shm mnt old playground proc root run stage sys
+mkdir -p dev/pts dev/shm mnt old playground proc root run stage sys
 mkdir -m 1777 tmp
-for device in full net/tun null random tty urandom zero; do
+for device in full null random tty urandom zero; do
   touch dev/$device
   mount --bind /dev/$device dev/$device
 done

@@ -73,7 +73,7 @@ pub(super) fn run(host: &Host, seconds: u32, arguments: &[&str]) -> io::Result<O
 }
 
 fn connect(host: &Host) -> io::Result<TcpStream> {
-    sys_namespaces::tap::inside(host.network()?, || {
+    sys_namespaces::network::inside(host.network()?, || {
         let stream = poll(2 * TIMEOUT, || TcpStream::connect_timeout(&SocketAddr::from(SERVER), POLL_INTERVAL).ok());
         stream.ok_or_else(|| io::Error::other("the host's kernel has not booted; see its console.log"))
     })
