@@ -111,7 +111,7 @@ fn enter_namespaces() -> io::Result<()> {
 /// access to other users' files, such as the checkout of someone who runs sudo. Only a process outside the namespace may do this.
 fn spawn_mapper() -> io::Result<Child> {
     const SCRIPT: &str =
-        r#"cat; for map in uid_map gid_map; do awk '{ print $1, $1, $3 }' /proc/self/$map >/proc/$PPID/$map; done"#;
+        "cat; for map in uid_map gid_map; do awk '{ print $1, $1, $3 }' /proc/self/$map >/proc/$PPID/$map; done";
     let mut shell = Command::new("/bin/sh");
     shell.args(["-ec", SCRIPT]).env_clear().envs(ENVIRONMENT);
     shell.stdin(Stdio::piped()).stderr(Stdio::piped()).spawn()

@@ -136,11 +136,7 @@ impl FileSystem {
     /// Lets entries be added to a directory, without changing this machine.
     fn make_extensible(&mut self, directory: &Path) -> io::Result<()> {
         let directory = directory.canonicalize()?;
-        if !self.own.contains(&directory) {
-            rebuild(&directory, |_| true)?;
-            self.own.insert(directory);
-        }
-        Ok(())
+        if self.own.insert(directory.clone()) { rebuild(&directory, |_| true) } else { Ok(()) }
     }
 }
 

@@ -109,6 +109,7 @@ impl Host {
     }
 
     /// Returns another way into this host, which needs no lock on its network. Dropping it does not end the host.
+    #[must_use]
     pub fn view(&self) -> Host {
         Host { init: None, pid: self.pid, user_namespace: self.user_namespace }
     }
