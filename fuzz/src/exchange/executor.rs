@@ -108,7 +108,7 @@ impl Executors {
             Action::CheckWatchdog(value) => {
                 let _ignored = check_watchdog_timeout(value.as_deref(), Some("5"), || true); // it only must not panic
             }
-            Action::Kill(..) | Action::Forget(_) | Action::Log(_) => {}
+            Action::Kill(..) | Action::Forget(_) | Action::Watch(..) | Action::Log(_) => {}
         }
     }
 }

@@ -29,8 +29,11 @@ const OPTIONS: [(&str, &[&str]); 17] = [
     ("transition-delay", &["0", "1s"]),
 ];
 /// Defaults of resources.
-const RESOURCE_DEFAULTS: [(&str, &[&str]); 2] =
-    [("failure-timeout", &["0", "20s"]), ("migration-threshold", &["0", "1", "2"])];
+const RESOURCE_DEFAULTS: [(&str, &[&str]); 3] = [
+    ("failure-timeout", &["0", "20s"]),
+    ("migration-threshold", &["0", "1", "2"]),
+    ("monitor-on-exit", &["/run/service.pid"]),
+];
 /// Defaults of operations.
 const OPERATION_DEFAULTS: [(&str, &[&str]); 1] = [("record-pending", &["false"])];
 /// Options of the anonymous clone.

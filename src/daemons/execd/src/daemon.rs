@@ -7,6 +7,7 @@ use crate::processes;
 use crate::records::{self, Records};
 use crate::remote::Remote;
 use crate::units::{self, Systemd};
+use crate::watches::Watches;
 use core_agents::Invocation;
 use core_executor::{
     Action, ClientIdentity, Executor, Now, OperationId, Relay, RelayAction, RelayedClient, check_watchdog_timeout,
@@ -38,6 +39,7 @@ pub(crate) struct Daemon {
     processes: Rc<Processes<OperationId>>,
     fencer: Rc<Fencer>,
     systemd: Rc<Systemd>,
+    watches: Watches,
     records: Records,
     /// Events that the executor has not handled yet.
     events: Rc<Events>,
@@ -66,6 +68,7 @@ impl Daemon {
                 (Executor::for_remote_node(release, sys_pacemaker_daemon::option("node_start_state")), connections)
             }
         };
+        let systemd = Rc::new(Systemd::new(events.clone(), logger.clone()));
         Daemon {
             executor: RefCell::new(executor),
             connections,
@@ -74,7 +77,8 @@ impl Daemon {
             exit: Notify::new(),
             processes: Rc::new(Processes::new(spawner, logger.clone(), on_end)),
             fencer: Rc::new(fencer),
-            systemd: Rc::new(Systemd::new(events.clone(), logger.clone())),
+            watches: Watches::new(systemd.clone(), events.clone()),
+            systemd,
             records: Records::new(events.clone(), logger.clone()),
             events,
             logger,
@@ -133,6 +137,8 @@ impl Daemon {
             Event::Answered(id, answer) => executor.handle_systemd_reply(id, answer, now),
             Event::JobRemoved(job) => executor.job_removed(&job, now),
             Event::Found(id, class) => executor.handle_service_class(id, class, now),
+            Event::ServiceExited(resource) => executor.handle_service_exit(&resource, now),
+            Event::NotWatched(resource, reason) => executor.handle_watch_failure(&resource, &reason),
         }
         drop(executor);
         self.run_actions();
@@ -163,6 +169,7 @@ impl Daemon {
                     }
                     Action::Forget(id) => units::ignore_reply(&self.systemd, id),
                     Action::Find(id, kind) => units::find_service_class(&self.systemd, id, kind),
+                    Action::Watch(resource, service) => self.watches.set(resource, service),
                     Action::CheckWatchdog(value) => self.check_watchdog(value.as_deref()),
                     Action::Log(line) => self.log(line.level, line.function, &line.text),
                 }

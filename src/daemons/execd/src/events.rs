@@ -22,6 +22,10 @@ pub(crate) enum Event {
     JobRemoved(String),
     /// The actual class of a "service" agent; `None` if there is no such agent.
     Found(OperationId, Option<Class>),
+    /// The watched service of this resource has exited.
+    ServiceExited(String),
+    /// The service of a resource cannot be watched, for this reason.
+    NotWatched(String, String),
 }
 
 /// A queue of events.

@@ -13,6 +13,7 @@ mod processes;
 mod records;
 mod remote;
 mod units;
+mod watches;
 
 use arguments::Options;
 use core_executor::RELAYED_SOCKETS;

@@ -9,12 +9,12 @@ use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use std::cell::RefCell;
 use std::collections::HashMap;
 use std::os::fd::AsFd;
-use std::rc::Rc;
+use std::rc::{Rc, Weak};
 use std::time::Duration;
 use sys_pacemaker_daemon::Logger;
 use sys_poll::Readable;
 use sys_systemd::{Bus, Received, Reply, TIMEOUT, no_reply};
-use tokio::sync::oneshot;
+use tokio::sync::{Notify, oneshot};
 use tokio::task::spawn_local;
 
 /// Number of attempts and their interval for a search while systemd is off the bus.
@@ -27,13 +27,15 @@ pub(crate) struct Systemd {
     bus: RefCell<Option<Rc<Bus>>>,
     /// Recipients of the replies, by the id of their call.
     waiting: RefCell<HashMap<u32, ReplyRecipient>>,
+    /// Wakes the watch of each unit, by the unit's path.
+    watched: RefCell<HashMap<String, Weak<Notify>>>,
     events: Rc<Events>,
     logger: Rc<Logger>,
 }
 
 impl Systemd {
     pub(crate) fn new(events: Rc<Events>, logger: Rc<Logger>) -> Systemd {
-        Systemd { bus: RefCell::default(), waiting: RefCell::default(), events, logger }
+        Systemd { bus: RefCell::default(), waiting: RefCell::default(), watched: RefCell::default(), events, logger }
     }
 }
 
@@ -86,6 +88,30 @@ async fn is_unit(systemd: &Rc<Systemd>, name: &str) -> bool {
     };
     let state = call_with_retries(systemd, &UnitCall::Property(object, "LoadState")).await;
     matches!(state, UnitAnswer::Text(state) if unit_exists(&state))
+}
+
+/// Waits until the unit of an agent has stopped or failed. A signal only makes it ask, because every user of the bus can send one.
+pub(crate) async fn await_unit_exit(systemd: &Rc<Systemd>, name: &str) -> Result<(), String> {
+    get_or_connect(systemd).ok_or(NO_BUS)?.watch_units();
+    let UnitAnswer::Path(object) = send(systemd, UnitCall::Load(unit_file(name, false)))?.answer().await else {
+        return Err("systemd has not loaded its unit".to_owned());
+    };
+
+    let changed = {
+        let mut watched = systemd.watched.borrow_mut();
+        let changed = watched.get(&object).and_then(Weak::upgrade).unwrap_or_default();
+        watched.retain(|_, other| other.strong_count() > 0);
+        watched.insert(object.clone(), Rc::downgrade(&changed));
+        changed
+    };
+    loop {
+        let next_change = changed.notified();
+        match send(systemd, UnitCall::Property(object.clone(), "ActiveState"))?.answer().await {
+            // A monitor of a unit that is still deactivating would only wait.
+            UnitAnswer::Text(state) if ["inactive", "failed", "activating"].contains(&state.as_str()) => return Ok(()),
+            _ => next_change.await,
+        }
+    }
 }
 
 /// Makes a call, and repeats it while systemd is off the bus, as limited by [`SEARCHES`]. Returns
@@ -177,6 +203,11 @@ async fn receive_replies(systemd: Rc<Systemd>, bus: Rc<Bus>, readable: Readable)
                 Received::Reply(number, reply) => (number, reply),
                 Received::JobRemoved(job) => {
                     systemd.events.add(Event::JobRemoved(job));
+                    continue;
+                }
+                Received::UnitChanged(object) => {
+                    let watch = systemd.watched.borrow().get(&object).and_then(Weak::upgrade);
+                    watch.inspect(|changed| changed.notify_waiters());
                     continue;
                 }
             };

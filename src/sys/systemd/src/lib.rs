@@ -8,6 +8,7 @@ use dbus::Message;
 use dbus::arg::Variant;
 use dbus::channel::{BusType, Channel};
 use dbus::message::MessageType;
+use std::cell::Cell;
 use std::os::fd::{AsFd, BorrowedFd};
 use std::time::Duration;
 
@@ -17,6 +18,7 @@ const MANAGER: &str = "org.freedesktop.systemd1.Manager";
 const UNIT: &str = "org.freedesktop.systemd1.Unit";
 const PROPERTIES: &str = "org.freedesktop.DBus.Properties";
 const JOB_REMOVED: &str = "JobRemoved";
+const PROPERTIES_CHANGED: &str = "PropertiesChanged";
 /// The bus itself.
 const BUS: &str = "org.freedesktop.DBus";
 const BUS_OBJECT: &str = "/org/freedesktop/DBus";
@@ -30,6 +32,7 @@ const NO_REPLY: &str = "org.freedesktop.DBus.Error.NoReply";
 /// A connection to the system bus.
 pub struct Bus {
     channel: Channel,
+    watches_units: Cell<bool>,
 }
 
 impl std::fmt::Debug for Bus {
@@ -48,7 +51,7 @@ impl Bus {
         let mut channel = Channel::get_private(BusType::System).map_err(reason)?;
         // needed for a descriptor to watch
         channel.set_watch_enabled(true);
-        Ok(Bus { channel })
+        Ok(Bus { channel, watches_units: Cell::new(false) })
     }
 
     /// Returns whether the connection is open.
@@ -80,15 +83,26 @@ impl Bus {
     pub fn watch_jobs(&self) {
         let rule =
             format!("type='signal',sender='{SYSTEMD}',path='{OBJECT}',interface='{MANAGER}',member='{JOB_REMOVED}'");
-        let rule = Message::new_method_call(BUS, BUS_OBJECT, BUS, "AddMatch").map(|message| message.append1(rule));
         let subscribe = Message::new_method_call(SYSTEMD, OBJECT, MANAGER, "Subscribe");
-        for message in [rule, subscribe].into_iter().flatten() {
+        for message in [build_match(rule), subscribe].into_iter().flatten() {
             let _ignored = self.channel.send(message); // without signals, units are polled
         }
         self.channel.flush();
     }
 
-    /// Removes and returns the replies and `JobRemoved` signals that have arrived, in their order. Discards other
+    /// Subscribes to the signals for changes of all units, in addition to [`Bus::watch_jobs`]. Further calls do nothing.
+    pub fn watch_units(&self) {
+        if self.watches_units.replace(true) {
+            return;
+        }
+
+        let rule = format!(
+            "type='signal',sender='{SYSTEMD}',interface='{PROPERTIES}',member='{PROPERTIES_CHANGED}',arg0='{UNIT}'"
+        );
+        let _ignored = build_match(rule).map(|message| self.channel.send(message)); // without signals, units are polled
+    }
+
+    /// Removes and returns the replies and subscribed signals that have arrived, in their order. Discards other
     /// messages. Does not wait.
     pub fn receive_pending(&self) -> Vec<Received> {
         let _ignored = self.channel.read_write(Some(Duration::ZERO)); // `is_connected` reports the end
@@ -111,14 +125,28 @@ pub enum Received {
     Reply(u32, Reply),
     /// The job with this path has ended. Any process on the bus can send this.
     JobRemoved(String),
+    /// The unit with this path has changed. Any process on the bus can send this, too.
+    UnitChanged(String),
 }
 
-/// Converts a reply or a `JobRemoved` signal; `None` for any other message.
+/// Returns the call that asks the bus for the signals that match a rule.
+fn build_match(rule: String) -> Result<Message, String> {
+    Ok(Message::new_method_call(BUS, BUS_OBJECT, BUS, "AddMatch")?.append1(rule))
+}
+
+/// Converts a reply or a subscribed signal; `None` for any other message.
 fn to_received(message: Message) -> Option<Received> {
     if message.msg_type() != MessageType::Signal {
         return Some(Received::Reply(message.get_reply_serial()?, Reply(message)));
     }
-    message.member().filter(|member| &**member == JOB_REMOVED)?;
+    let member = message.member()?;
+    if &*member == PROPERTIES_CHANGED {
+        return Some(Received::UnitChanged(message.path()?.to_string()));
+    }
+    if &*member != JOB_REMOVED {
+        return None;
+    }
+
     let (_, job) = message.get2::<u32, dbus::Path<'_>>();
     Some(Received::JobRemoved(job?.to_string()))
 }

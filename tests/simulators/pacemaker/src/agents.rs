@@ -295,6 +295,10 @@ impl Cluster {
             self.judge.record_activation(&self.nodes, node, resource);
         }
 
+        if before.is_some() && role == Role::Stopped {
+            self.queue_input(None, node, Part::Executor, Duration::ZERO, Input::ServiceExit(resource.id()));
+        }
+
         // Its fencing has already ended what a node without its disks could do for users.
         if before > Some(role) && self.has_disks(node) {
             self.harm.record_stop(resource);

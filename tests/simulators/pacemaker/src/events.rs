@@ -78,6 +78,8 @@ pub(crate) enum Input {
     Systemd(OperationId, UnitAnswer),
     /// A job of systemd has ended.
     JobRemoved(String),
+    /// The service of this resource has exited. The executor ignores that unless it watches it.
+    ServiceExit(&'static str),
     /// A fence agent has ended.
     FenceAgentExit(RunId, ProcessExit),
     /// One of the launcher's daemons has ended.

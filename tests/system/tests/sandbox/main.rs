@@ -11,7 +11,8 @@ fn main() -> std::process::ExitCode {
     let case =
         |name| test(name, move |stage| as_user(stage, &format!("{}\ncase_{name}", include_str!("cases.sh"))).map(drop));
     let demo = test("demo", |stage| playground::demo::show(stage, true));
-    let tests = CASES.into_iter().map(case).chain([test("guide", follow_guide), demo]);
+    let tests =
+        CASES.into_iter().map(case).chain([test("guide", follow_guide), demo, test("monitor-on-exit", watch_service)]);
     harness::Program { set_up: packages::for_check, width: 2 }.run(Ok(harness::select(tests)))
 }
 
@@ -45,6 +46,15 @@ fn follow_guide(stage: &Stage) -> Result<()> {
         }
     }
     Ok(())
+}
+
+/// Runs `exits.sh` in a sandbox that has the agent `service`.
+fn watch_service(stage: &Stage) -> Result<()> {
+    let save = |name: &str, text: &str| format!("cat >{name} <<'END'\n{text}END\n");
+    let script = save("service", include_str!("service"))
+        + &save("exits.sh", include_str!("exits.sh"))
+        + "chmod +x service; systole-sandbox --agent service -- bash -exo pipefail exits.sh";
+    as_user(stage, &script).map(drop)
 }
 
 /// Runs a script as nobody, in a copy of the examples, with the stage as its installation. Returns its output.

@@ -119,6 +119,7 @@ fn read_replies() -> bool {
                     on_job_removed(op);
                 }
             }
+            Received::UnitChanged(_) => {}
         }
     }
     if bus.is_connected() {

@@ -29,7 +29,7 @@ mod watchdog;
 pub use core_types::Now;
 pub use fencer::reduce_to_errno;
 pub use machine::{
-    Action, ClientIdentity, Executor, OperationId, UnitRequest, Work, Worker, lost_reply, no_connection,
+    Action, ClientIdentity, Executor, OperationId, Service, UnitRequest, Work, Worker, lost_reply, no_connection,
 };
 pub use relay::{RELAYED_SOCKETS, Relay, RelayAction, RelayedClient};
 pub use variables::read_variables;

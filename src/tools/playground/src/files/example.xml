@@ -26,6 +26,9 @@
           </operations>
         </primitive>
         <primitive id="web" class="ocf" provider="heartbeat" type="nginx">
+          <meta_attributes id="web-options">
+            <nvpair id="web-watch" name="monitor-on-exit" value="/run/nginx.pid"/>
+          </meta_attributes>
           <instance_attributes id="web-parameters">
             <nvpair id="web-file" name="configfile" value="/run/nginx.conf"/>
           </instance_attributes>

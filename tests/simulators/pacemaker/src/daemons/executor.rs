@@ -104,6 +104,9 @@ impl Cluster {
                 self.drive_executor(node, |executor, now| executor.handle_systemd_reply(operation, Ok(answer), now));
             }
             Input::JobRemoved(job) => self.drive_executor(node, |executor, now| executor.job_removed(&job, now)),
+            Input::ServiceExit(resource) => {
+                self.drive_executor(node, |executor, now| executor.handle_service_exit(resource, now));
+            }
             Input::Stop => self.drive_executor(node, |executor, now| {
                 executor.relay().into_iter().for_each(|relay| relay.handle_termination(now.monotonic));
             }),

@@ -219,6 +219,12 @@ impl<'a> OperationEntry<'a> {
         self.text(names::EXEC_TIME).map(parse_integer)
     }
 
+    /// Returns the time in the executor's queue in milliseconds.
+    #[must_use]
+    pub fn queue_time(self) -> Option<i32> {
+        self.text(names::QUEUE_TIME).map(parse_integer)
+    }
+
     /// Returns the agent's reason for a failure. It is empty for most results.
     #[must_use]
     pub fn exit_reason(self) -> Option<&'a str> {

@@ -22,7 +22,8 @@ const SWITCHES: [&str; 11] = [
     "record-pending",
 ];
 /// The other meta-attributes of resources and operations.
-const META: [&str; 22] = [
+const META: [&str; 23] = [
+    "monitor-on-exit",
     "priority",
     "target-role",
     "resource-stickiness",

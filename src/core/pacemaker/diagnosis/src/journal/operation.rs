@@ -33,6 +33,8 @@ pub struct Operation {
     pub(super) began: Option<i64>,
     /// Its duration in milliseconds.
     pub(super) took: i64,
+    /// Its time in the executor's queue in milliseconds.
+    pub(super) queued: i64,
     /// The limit of its duration, if the history lacks the real one.
     pub(super) took_max: Option<Millis>,
     /// Whether the same recurring operation has had an earlier result.
@@ -58,6 +60,7 @@ impl Operation {
             call: entry.call().unwrap_or(-1),
             began: entry.changed_at(),
             took: entry.duration().unwrap_or(0).max(0).into(),
+            queued: entry.queue_time().unwrap_or(0).into(),
             took_max: None,
             has_run_before: false,
             target: entry.migration_target().map(str::to_owned),

@@ -46,6 +46,11 @@ impl Vigil {
         if operation.task == Task::Monitor && !operation.has_run_before {
             return self.0.get(&operation.place()).map(|since| (now - since).max(0) + took);
         }
+
+        // A repetition has a queue time only if the exit of its service has caused it (`monitor-on-exit`).
+        if operation.interval > 0 && operation.queued > 0 {
+            return Some(operation.queued + took);
+        }
         Some(Millis::from(operation.interval) + took)
     }
 }

@@ -1,6 +1,7 @@
 //! The state machine: clients, resources and operations, with the functions that change them.
 
 mod alert;
+mod exits;
 pub(crate) mod fence;
 mod inherited;
 mod jobs;
@@ -23,6 +24,7 @@ use core_messages::executor::{Activation, new_client, options::DROP_RECURRING_BI
 use core_messages::fencer::Call;
 use core_types::{Level, LogLine, Now, Release};
 use core_xml::Document;
+pub use exits::Service;
 use fence::Device;
 pub use fence::{lost_reply, no_connection};
 pub use inherited::{Work, Worker};
@@ -66,6 +68,9 @@ pub enum Action {
     Forget(OperationId),
     /// Check whether there is an init script or a unit with this name. Report the result to [`Executor::handle_service_class`].
     Find(OperationId, String),
+    /// Watch the service of the resource with this name, in place of what was watched; with `None`, stop. Report its exit to
+    /// [`Executor::handle_service_exit`], or else the reason to [`Executor::handle_watch_failure`].
+    Watch(String, Option<Service>),
     /// Check whether self-fencing works with this `stonith-watchdog-timeout` ([`crate::check_watchdog_timeout`]). If
     /// not, end the daemon.
     CheckWatchdog(Option<String>),
@@ -197,6 +202,8 @@ pub struct Executor {
     jobs: BTreeMap<OperationId, jobs::JobWatch>,
     /// Paths of the inherited jobs that have outlasted their timeout.
     overdue_jobs: BTreeSet<String>,
+    /// The watches of services, by resource.
+    exit_watches: BTreeMap<String, exits::ExitWatch>,
     /// Timers, at most one per operation: for a start delay, a timeout, or the interval until the next run.
     timers: BTreeSet<(Duration, OperationId)>,
     /// Resources whose next operation may be ready to start.

@@ -53,7 +53,8 @@ impl Executor {
         }
         let execution = operation.run.map_or(0, |run| millis(now.monotonic.saturating_sub(run)));
         let queue = operation.run.zip(operation.queued);
-        let queue = queue.map_or(0, |(run, queued)| millis(run.saturating_sub(queued)));
+        let queue =
+            queue.map(|(run, queued)| run.saturating_sub(queued)).or(operation.since_exit.take()).map_or(0, millis);
         let mut line = format!("{} {} (call {}", operation.resource, operation.action, operation.call);
         if let Some(pid) = operation.pid {
             line += &format!(", PID {pid}");

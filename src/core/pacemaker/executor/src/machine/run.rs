@@ -109,6 +109,7 @@ impl Executor {
     /// pending operations.
     pub(super) fn repeat_recurring(&mut self, id: OperationId, now: Now) {
         self.set_timer(id, None);
+        self.note_repetition(id, now);
         if let Some(operation) = self.operations.get(&id) {
             if operation.class == Class::Stonith {
                 return self.requeue_device_monitor(id, now.monotonic);
@@ -254,6 +255,7 @@ impl Executor {
     ) {
         let Some(operation) = self.operations.get(&id) else { return };
         let (name, recurs) = (operation.resource.clone(), operation.is_recurring());
+        let is_running = Self::leaves_service_running(operation, outcome);
         let resource = self.resources.get_mut(&name).filter(|_| !gone);
         let deleted = resource.is_none();
         if let Some(resource) = resource
@@ -268,7 +270,7 @@ impl Executor {
             if let Some(operation) = self.operations.get_mut(&id) {
                 (operation.pid, operation.run, operation.queued, operation.run_epoch) = (None, None, None, 0);
             }
-            return;
+            return self.update_exit_watch(&name, is_running, now);
         }
         if let Some(resource) = self.resources.get_mut(&name) {
             resource.pending.retain(|other| *other != id);
@@ -277,6 +279,7 @@ impl Executor {
         self.set_timer(id, None);
         let deferred_notices = self.operations.remove(&id).map(|operation| operation.deferred_notices);
         deferred_notices.into_iter().flatten().for_each(|notice| self.notify_all(notice));
+        self.update_exit_watch(&name, is_running, now);
     }
 
     /// Removes an operation from the run queue of its resource name, and starts the operation that it blocked.

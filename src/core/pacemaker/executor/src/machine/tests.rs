@@ -1,6 +1,7 @@
 //! Tests of the executor with a virtual clock and simulated agents.
 
 mod alerts;
+mod exits;
 mod fencing;
 mod inherited;
 mod plugins;
@@ -9,7 +10,7 @@ mod remote;
 mod sessions;
 mod units;
 
-use super::{Action, ClientIdentity, Executor, Now, OperationId, UnitRequest};
+use super::{Action, ClientIdentity, Executor, Now, OperationId, Service, UnitRequest};
 use core_agents::{Invocation, ProcessExit, StartError};
 use core_ipc::ClientId;
 use core_messages::fencer::Call;
@@ -47,6 +48,7 @@ struct Simulation {
     unit_questions: Vec<(OperationId, UnitRequest)>,
     /// Agents whose class was requested.
     class_requests: Vec<(OperationId, String)>,
+    watches: BTreeMap<String, Service>,
     message: i32,
 }
 
@@ -64,6 +66,7 @@ impl Simulation {
             fence_requests: Vec::new(),
             unit_questions: Vec::new(),
             class_requests: Vec::new(),
+            watches: BTreeMap::new(),
             message: 0,
         }
     }
@@ -194,6 +197,8 @@ impl Simulation {
                     Action::CallSystemd(id, question) => self.unit_questions.push((id, question)),
                     Action::Forget(id) => self.unit_questions.retain(|(other, _)| *other != id),
                     Action::Find(id, kind) => self.class_requests.push((id, kind)),
+                    Action::Watch(name, Some(service)) => drop(self.watches.insert(name, service)),
+                    Action::Watch(name, None) => drop(self.watches.remove(&name)),
                     Action::CheckWatchdog(value) => self.log.push(format!("watchdog {value:?}")),
                     Action::Log(line) => self.log.push(line.text),
                 }

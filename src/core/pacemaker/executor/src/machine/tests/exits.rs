@@ -1,0 +1,143 @@
+//! Tests of `monitor-on-exit`.
+
+use super::*;
+
+const PID_FILE: &str = "/run/r.pid";
+
+impl Simulation {
+    /// Requests a monitor of `r` with the setting, and lets its first run succeed.
+    fn monitor_with(&mut self, setting: &str, interval: u32) {
+        let resource = format!(
+            "lrmd_rsc_id='r' lrmd_rsc_action='monitor' lrmd_rsc_interval='{interval}'>\
+             <attributes CRM_meta_monitor_on_exit='{setting}'/></lrmd_rsc>"
+        );
+        self.request(ONE, "lrmd_rsc_exec", "", &resource);
+        self.exit("monitor", 0);
+    }
+
+    /// Ends the service, and gives the executor no time.
+    fn crash(&mut self) {
+        if self.watches.remove("r").is_some() {
+            self.executor.handle_service_exit("r", self.now());
+            self.run_actions();
+        }
+        self.advance(0);
+    }
+
+    fn last_queue_time(&self) -> &str {
+        value(&self.received.last().unwrap().1, "lrmd_queue_time")
+    }
+}
+
+fn watched() -> Simulation {
+    let mut sim = Simulation::ready();
+    sim.monitor_with(PID_FILE, 30_000);
+    assert_eq!(sim.watches["r"], Service::PidFile(PID_FILE.to_owned()));
+    sim
+}
+
+#[test]
+fn an_exit_runs_the_monitor_at_once_and_the_agent_judges() {
+    let mut sim = watched();
+    sim.crash();
+    sim.exit("monitor", 0);
+    assert!(sim.watches.contains_key("r"), "a new process is watched");
+
+    sim.advance(5000);
+    sim.crash();
+    sim.exit("monitor", 7);
+    assert_eq!(sim.last_queue_time(), "1");
+    assert!(sim.watches.is_empty());
+
+    sim.advance(30_000);
+    sim.exit("monitor", 7);
+    assert_eq!(sim.last_queue_time(), "0");
+}
+
+#[test]
+fn nothing_is_watched_without_a_path_unless_it_is_a_unit() {
+    for setting in ["true", "false", "", "run/r.pid"] {
+        let mut sim = Simulation::ready();
+        sim.monitor_with(setting, 30_000);
+        assert!(sim.watches.is_empty(), "{setting}");
+    }
+}
+
+#[test]
+fn an_exit_during_a_run_causes_another_one() {
+    let mut sim = watched();
+    sim.advance(30_000);
+    sim.crash();
+    sim.advance(40);
+    sim.exit("monitor", 0);
+
+    sim.advance(0);
+    sim.exit("monitor", 7);
+    assert_eq!(sim.last_queue_time(), "40");
+}
+
+#[test]
+fn a_restarting_service_causes_one_monitor_a_second_although_it_has_two() {
+    let mut sim = watched();
+    sim.monitor_with(PID_FILE, 20_000);
+
+    let mut runs = 0;
+    for _ in 0..1000 {
+        sim.crash();
+        while !sim.running().is_empty() {
+            sim.exit("monitor", 0);
+            runs += 1;
+        }
+        sim.advance(10);
+    }
+    assert_eq!(runs, 10);
+}
+
+#[test]
+fn an_exit_during_a_change_is_ignored_and_the_watch_returns_unless_the_service_has_left() {
+    for (action, returns) in
+        [("reload", true), ("promote", true), ("demote", true), ("migrate_to", false), ("stop", false)]
+    {
+        let mut sim = watched();
+        sim.exec("r", action, 0, "");
+        sim.crash();
+        sim.exit(action, 0);
+        sim.advance(10_000);
+
+        assert!(sim.running().is_empty(), "{action}");
+        assert_eq!(sim.watches.contains_key("r"), returns, "{action}");
+    }
+}
+
+#[test]
+fn an_exit_during_a_notification_is_monitored_after_it() {
+    let mut sim = watched();
+    sim.exec("r", "notify", 0, "");
+    sim.crash();
+    sim.exit("notify", 0);
+    assert_eq!(sim.running(), ["monitor"]);
+}
+
+#[test]
+fn the_watch_ends_with_the_monitor_or_the_resource() {
+    let mut sim = watched();
+    sim.cancel("r", "monitor", 30_000);
+    assert!(sim.watches.is_empty());
+
+    sim.monitor_with(PID_FILE, 30_000);
+    sim.unregister("r");
+    assert!(sim.watches.is_empty());
+    assert!(sim.executor.exit_watches.is_empty());
+}
+
+#[test]
+fn a_wrong_pid_file_is_logged_once_and_tried_after_each_monitor() {
+    let mut sim = watched();
+    for _ in 0..3 {
+        sim.watches.remove("r").unwrap();
+        sim.executor.handle_watch_failure("r", "no such file");
+        sim.advance(30_000);
+        sim.exit("monitor", 0);
+    }
+    assert_eq!(sim.log.iter().filter(|line| line.ends_with("no such file")).count(), 1);
+}
