@@ -71,13 +71,11 @@ fn is_key_name(text: &str) -> bool {
 fn configuration_keys_in_sources() -> BTreeSet<String> {
     let sections = ["totem", "quorum", "logging", "nodelist", "system", "resources", "uidgid"];
     let mut files = sources("src/core/corosync/config/src");
-    let readers =
-        ["log/src/config.rs", "corosync/engine/src/votequorum/config.rs", "corosync/engine/src/monitor/wd.rs"];
+    let readers = ["corosync/engine/src/votequorum/config.rs", "corosync/engine/src/monitor/wd.rs"];
     files.extend(readers.map(|path| root().join("src/core").join(path)));
     let (mut keys, mut others) = (BTreeSet::new(), BTreeSet::new());
     for file in files {
-        let whole =
-            ["items.rs", "interface.rs", "timers.rs", "log/src/config.rs"].iter().any(|name| file.ends_with(name));
+        let whole = ["items.rs", "interface.rs", "timers.rs", "log/mod.rs"].iter().any(|name| file.ends_with(name));
         for literal in literals(&std::fs::read_to_string(&file).expect("a source")) {
             let path = literal.split_once('.').is_some_and(|(section, _)| sections.contains(&section));
             let last = literal.rsplit('.').next().unwrap_or_default();
