@@ -198,6 +198,13 @@ impl Causes {
         self.failed.insert(resource);
     }
 
+    /// Records any action. One on the remote node counts as failed if the connection is lost before its result arrives.
+    pub(crate) fn record_action(&mut self, host: Host, resource: Resource) {
+        if host == Host::REMOTE && self.is_troubled(host) {
+            self.failed.insert(resource);
+        }
+    }
+
     /// Records that an action fails or hangs. Only fencing ends a resource that does not stop.
     pub(crate) fn record_failed_action(&mut self, host: Host, resource: Resource, action: Action) {
         self.record_failure(resource);

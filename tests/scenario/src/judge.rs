@@ -252,6 +252,7 @@ impl Judge {
             .iter()
             .any(|(name, value)| self.configuration.has_option(name, value));
         self.runs.as_mut().filter(|_| !is_restless).map_or(Ok(()), |runs| runs.check_run(place, action))?;
+        self.causes.record_action(host, resource);
         if code != 0 {
             self.record_failed_action(host, resource, action);
         } else if action == Action::Stop {
@@ -426,7 +427,9 @@ impl Judge {
         if self.has_work_left(actions) {
             return Err((Rule::Calm, format!("the scheduler still wants {}", actions.join(", "))));
         }
-        if roles != self.activity.roles() {
+        // nobody can ask an offline host what it still runs without its disks
+        let is_visible = |((_, host), _): &(&Place, &Role)| online.contains(host) || !self.activity.is_cut_off(*host);
+        if !roles.iter().eq(self.activity.roles().iter().filter(is_visible)) {
             return Err((Rule::Truth, format!("the CIB has {roles:?}, not {:?}", self.activity.roles())));
         }
         self.activity.check_together(&self.configuration, bans)?;

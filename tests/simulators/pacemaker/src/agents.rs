@@ -243,6 +243,7 @@ impl Cluster {
 
         let before = self.nodes[node].resources.get(&resource).copied().unwrap_or_default();
         let target = work.target.filter(|_| action == Action::MigrateTo);
+        self.judge.migration_sources.extend(target.map(|(target, _)| ((target, resource), node)));
         let fails = matches!(work.misbehaviour, Some(Misbehaviour::Fails | Misbehaviour::Hangs));
         let is_cut =
             target.is_some_and(|(target, boots)| !self.reaches(node, target) || self.nodes[target].boots != boots);

@@ -68,6 +68,8 @@ pub(crate) struct Judge {
     violation: Option<Flaw>,
     /// The first violation of [`Rule::Evidence`]. The run goes on, to show whether that does harm.
     pub(crate) lack_of_evidence: Option<String>,
+    /// The source of the last migration of a resource to a node.
+    pub(crate) migration_sources: BTreeMap<(usize, Resource), usize>,
     /// The judge of resources and of fencing, if the run follows a scenario.
     pub(crate) scenario: Option<scenario::Judge>,
     /// Nodes on which pacemaker has ended as a user wanted.

@@ -401,7 +401,13 @@ impl Cluster {
             }
 
             for resource in member.resources.keys() {
-                let is_unknown = own.machine.possible_role(&member.name, resource.id()) == core_status::Role::Stopped;
+                let has_evidence = |node: &usize| {
+                    own.machine.possible_role(&self.nodes[*node].name, resource.id()) != core_status::Role::Stopped
+                };
+
+                // A probe can overtake a migration. The DC probes the target again when it has settled the source.
+                let source = self.judge.migration_sources.get(&(node, *resource));
+                let is_unknown = !has_evidence(&node) && !source.is_some_and(has_evidence);
                 if is_unknown && !self.judge.may_need_probe(&self.nodes, node, *resource) {
                     let text =
                         format!("{} has no evidence of {} on {}", self.nodes[dc].name, resource.id(), member.name);
