@@ -78,7 +78,7 @@ pub struct NodeDetails {
     pub running_rsc: *mut GList,
 }
 
-/// `pcmk__node_private_t`, which is opaque to callers.
+/// `pcmk__node_private_t`, in a layout of our own. It is opaque to callers.
 #[repr(C)]
 #[derive(Debug)]
 pub struct NodeNames {

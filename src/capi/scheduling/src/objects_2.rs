@@ -84,7 +84,7 @@ pub struct Details {
     pub data_set: *mut WorkingSet,
 }
 
-/// `pe_node_t`.
+/// `pe_node_t`, which later releases call `pcmk_node_t`.
 #[repr(C)]
 #[derive(Debug)]
 pub struct Node {
@@ -95,7 +95,7 @@ pub struct Node {
     pub rsc_discover_mode: c_int,
 }
 
-/// `pe_resource_t`.
+/// `pe_resource_t`, which later releases call `pcmk_resource_t`.
 #[repr(C)]
 #[derive(Debug)]
 pub struct Resource {

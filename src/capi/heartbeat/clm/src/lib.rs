@@ -9,10 +9,10 @@ mod types;
 use capi_ffi::{Handles, call, protect, set_required};
 use core_heartbeat_messages::client::ccm::Snapshot;
 use session::Session;
-use std::ffi::{c_int, c_longlong, c_uint, c_ulong, c_void};
+use std::ffi::{c_int, c_longlong, c_uint, c_ulong};
 use std::{ptr::NonNull, sync::Arc};
 use tracking::{Listener, Scope};
-use types::{CCallbacks, CNode, CNotification, Error, OK};
+use types::{CCallbacks, CNode, CNotification, CVersion, Error, OK};
 
 static SESSIONS: Handles<Session> = Handles::new();
 
@@ -39,7 +39,7 @@ fn describe(snapshot: &Snapshot, id: c_ulong) -> Result<CNode, Error> {
 pub unsafe extern "C-unwind" fn saClmInitialize(
     handle: *mut c_ulong,
     callbacks: *const CCallbacks,
-    _version: *const c_void,
+    _version: *const CVersion,
 ) -> c_uint {
     entry(|| {
         let handle = NonNull::new(handle).ok_or(Error::InvalidParam)?;

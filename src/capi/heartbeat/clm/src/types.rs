@@ -21,6 +21,10 @@ pub(crate) enum Error {
     NoSpace = 15,
 }
 
+/// `SaVersionT`, which this library ignores.
+#[repr(C)]
+pub(crate) struct CVersion([u8; 0]);
+
 /// `SaNameT`.
 #[repr(C)]
 struct CName {

@@ -16,7 +16,7 @@ const IPC_INTR: c_int = 3;
 /// The status of a channel that works in both directions.
 const IPC_CONNECT: c_int = 1;
 
-/// `IPC_Channel`.
+/// The beginning of `IPC_Channel`.
 #[repr(C)]
 pub(crate) struct RawChannel {
     status: c_int,
@@ -28,8 +28,13 @@ pub(crate) struct RawChannel {
     bytes_remaining: c_uint,
     should_send_block: gboolean,
     should_block_fail: gboolean,
-    /// An `IPC_Queue`, which begins with its length.
-    send_queue: *const usize,
+    send_queue: *const Queue,
+}
+
+/// The beginning of `IPC_Queue`.
+#[repr(C)]
+struct Queue {
+    length: usize,
 }
 
 /// A function that only takes the channel.
@@ -54,7 +59,7 @@ struct Operations {
     disconnect: Method,
 }
 
-/// `IPC_Message`.
+/// The beginning of `IPC_Message`.
 #[repr(C)]
 struct Payload {
     length: usize,
@@ -201,7 +206,7 @@ impl Transport for Channel {
     /// Avoids `is_sending_blocked`. That also reads, and the wait after it would miss the input.
     fn has_unsent(&self) -> bool {
         // SAFETY: a live channel has its queues
-        self.is_connected() && unsafe { *(*self.raw()).send_queue } > 0
+        self.is_connected() && unsafe { (*(*self.raw()).send_queue).length } > 0
     }
 
     fn socket(&self) -> Option<BorrowedFd<'_>> {

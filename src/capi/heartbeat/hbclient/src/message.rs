@@ -3,7 +3,7 @@
 use crate::text::{Text, invalid};
 use core_heartbeat_messages::{Message, NodeName, Uuid, encode, field};
 use std::{
-    ffi::{CString, c_char, c_int, c_void},
+    ffi::{CString, c_char, c_int},
     io,
     mem::ManuallyDrop,
     ptr::NonNull,
@@ -22,10 +22,14 @@ unsafe extern "C" {
     fn cl_msg_moduuid(message: HaMsg, name: *const c_char, uuid: &Uuid) -> c_int;
 }
 
+/// `struct ha_msg`, which only libplumb accesses.
+#[repr(C)]
+struct RawMessage([u8; 0]);
+
 /// A pointer to a live message, which the caller or an [`Owned`] frees.
 #[derive(Clone, Copy)]
 #[repr(transparent)]
-pub(crate) struct HaMsg(NonNull<c_void>);
+pub(crate) struct HaMsg(NonNull<RawMessage>);
 
 impl HaMsg {
     /// Returns the node that the message is for, or `None` if it is for all.

@@ -32,7 +32,7 @@ struct ChannelSource {
     dispatch: gpointer,
 }
 
-/// `GLLclusterSource`. GLib owns its memory.
+/// `GSource`, followed by the other fields of a `GLLclusterSource`. GLib owns its memory.
 #[repr(C)]
 struct Source {
     base: ChannelSource,
@@ -47,10 +47,12 @@ struct Functions {
     check: unsafe extern "C-unwind" fn(*mut Source) -> gboolean,
     dispatch: unsafe extern "C-unwind" fn(*mut Source, GSourceFunc, gpointer) -> gboolean,
     finalize: unsafe extern "C-unwind" fn(*mut Source),
-    for_closures: [GSourceFunc; 2],
+    closure_callback: GSourceFunc,
+    closure_marshal: Option<unsafe extern "C" fn()>,
 }
 
-static FUNCTIONS: Functions = Functions { prepare, check, dispatch, finalize, for_closures: [None; 2] };
+static FUNCTIONS: Functions =
+    Functions { prepare, check, dispatch, finalize, closure_callback: None, closure_marshal: None };
 
 unsafe extern "C-unwind" {
     fn G_main_IPC_Channel_constructor(
@@ -77,7 +79,7 @@ unsafe extern "C-unwind" fn G_main_add_ll_cluster(
     dispatch: Option<Dispatch>,
     data: gpointer,
     notify: GDestroyNotify,
-) -> *mut GSource {
+) -> *mut Source {
     let add = |handle: &Rc<Handle>| {
         let channel = handle.session()?.client.transport().raw();
         let functions = (&raw const FUNCTIONS).cast::<GSourceFuncs>().cast_mut();
@@ -92,7 +94,7 @@ unsafe extern "C-unwind" fn G_main_add_ll_cluster(
             (*whole).dispatch = dispatch;
             (*whole).base.description = c"connection to heartbeat".as_ptr();
             (*whole).base.id = glib_sys::g_source_attach(source, null_mut());
-            Ok(source)
+            Ok(whole)
         }
     };
     // SAFETY: the caller's promise

@@ -120,7 +120,7 @@ fn perform(own: &FileCib, request: &Command) -> Outcome {
 /// Gives the id of this `cib_t` for both kinds of requests (`client_id()`).
 #[entry(on_panic = EINVAL)]
 pub(crate) unsafe extern "C-unwind" fn client_ids(
-    cib: *mut CibHandle,
+    cib: *const CibHandle,
     for_async: *mut *const c_char,
     for_sync: *mut *const c_char,
 ) -> c_int {

@@ -276,7 +276,7 @@ fn log_failure(reply: &Reply, operation: &str) {
 /// Gives the id that the manager has assigned, for both kinds of requests (`client_id()`).
 #[entry(on_panic = EINVAL)]
 pub(crate) unsafe extern "C-unwind" fn client_ids(
-    cib: *mut Cib,
+    cib: *const Cib,
     for_async: *mut *const c_char,
     for_sync: *mut *const c_char,
 ) -> c_int {

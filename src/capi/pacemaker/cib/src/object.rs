@@ -15,7 +15,7 @@ pub(crate) trait Variant: Sized {
     ///
     /// # Safety
     /// `cib` is null or of this library and lives as long as `'a`.
-    unsafe fn of<'a>(cib: *mut Cib) -> Option<&'a Self> {
+    unsafe fn of<'a>(cib: *const Cib) -> Option<&'a Self> {
         // SAFETY: the caller's contract; each variant passes its own data to `new_handle`
         unsafe { cib.as_ref().filter(|cib| cib.variant == Self::KIND)?.own.cast::<Self>().as_ref() }
     }

@@ -332,7 +332,7 @@ unsafe fn run_handler(
 /// Gives the ids that the manager has assigned to the two connections (`client_id()`).
 #[entry(on_panic = EINVAL)]
 pub(crate) unsafe extern "C-unwind" fn client_ids(
-    cib: *mut Cib,
+    cib: *const Cib,
     for_async: *mut *const c_char,
     for_sync: *mut *const c_char,
 ) -> c_int {

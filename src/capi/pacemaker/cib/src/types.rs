@@ -84,7 +84,7 @@ type RegisterFull = Option<
     ) -> gboolean,
 >;
 
-/// `cib_api_operations_t`.
+/// `cib_api_operations_t`, followed by the methods that 2.1.5 lacks.
 #[repr(C)]
 #[derive(Debug, Default)]
 #[allow(missing_docs, reason = "crm/cib/cib_types.h says what each does")]
@@ -145,7 +145,7 @@ pub(crate) struct Operations {
     pub(crate) set_primary: WithOptions,
     pub(crate) set_secondary: WithOptions,
     pub(crate) client_id:
-        Option<unsafe extern "C-unwind" fn(*mut Cib, *mut *const c_char, *mut *const c_char) -> c_int>,
+        Option<unsafe extern "C-unwind" fn(*const Cib, *mut *const c_char, *mut *const c_char) -> c_int>,
     pub(crate) init_transaction: Plain,
     pub(crate) end_transaction: Option<unsafe extern "C-unwind" fn(*mut Cib, bool, c_int) -> c_int>,
     pub(crate) set_user: Option<unsafe extern "C-unwind" fn(*mut Cib, *const c_char)>,
@@ -153,7 +153,8 @@ pub(crate) struct Operations {
         Option<unsafe extern "C-unwind" fn(*mut Cib, *mut *mut XmlNode, *const c_char, c_int) -> c_int>,
 }
 
-/// `cib_t`. Created by `cib_new()` and similar functions, freed by `cib_delete()`. Callers read its fields.
+/// `cib_t`, followed by the fields that 2.1.5 lacks. Created by `cib_new()` and similar functions, freed by
+/// `cib_delete()`. Callers read its fields.
 #[repr(C)]
 #[derive(Debug)]
 pub(crate) struct Cib {

@@ -2,17 +2,14 @@
 
 use crate::{
     connection,
-    foreign::{Cluster, Deliver, Destroy},
+    foreign::{Cluster, Deliver, Destroy, GroupChange},
     layer::is_corosync,
 };
 use capi_ffi::{entry, log, pacemaker::allocate};
 #[cfg(not(pacemaker_3))]
 use generation_2::connect;
 use libc::{EINVAL, ENOTCONN, EPROTONOSUPPORT};
-use std::{
-    ffi::{c_int, c_void},
-    ptr::null_mut,
-};
+use std::{ffi::c_int, ptr::null_mut};
 
 /// Returns whether the cluster layer is corosync, and logs the attempt to connect.
 fn can_connect() -> bool {
@@ -159,7 +156,7 @@ unsafe extern "C-unwind" fn pcmk_cpg_set_deliver_fn(cluster: *mut Cluster, deliv
 /// Sets the callback for changes of the group.
 #[entry(on_panic = EINVAL)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_cpg_set_confchg_fn(cluster: *mut Cluster, on_change: *const c_void) -> c_int {
+unsafe extern "C-unwind" fn pcmk_cpg_set_confchg_fn(cluster: *mut Cluster, on_change: Option<GroupChange>) -> c_int {
     // SAFETY: null or valid
     unsafe { change(cluster, |cluster| cluster.callbacks.change = on_change) }
 }

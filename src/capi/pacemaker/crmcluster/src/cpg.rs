@@ -4,10 +4,7 @@ use crate::foreign::{self, Callbacks, Handle};
 use capi_ffi::log;
 use core_types::CsError;
 use pacemaker_client::cluster::retry_while_busy;
-use std::{
-    ffi::c_int,
-    ptr::{null, null_mut},
-};
+use std::{ffi::c_int, ptr::null_mut};
 
 /// A handle of libcpg that is finalized on drop.
 #[derive(Debug)]
@@ -19,7 +16,7 @@ pub(crate) struct Cpg {
 impl Cpg {
     /// Connects to corosync, and checks that it runs as root. Logs the reason and returns `None` if this fails.
     pub(crate) fn open(callbacks: Option<Callbacks>, attempts: u32) -> Option<Cpg> {
-        let callbacks = callbacks.unwrap_or(Callbacks { deliver: None, change: null() });
+        let callbacks = callbacks.unwrap_or(Callbacks { deliver: None, change: None });
         let mut handle = 0;
         // SAFETY: cpg_initialize(3): a place for the handle, and callbacks of the right types
         let initialize = || CsError::check(unsafe { foreign::cpg_initialize(&mut handle, &callbacks) });

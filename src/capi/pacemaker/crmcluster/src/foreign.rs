@@ -9,6 +9,22 @@ pub(crate) type Handle = u64;
 /// `cpg_deliver_fn_t`.
 pub(crate) type Deliver = unsafe extern "C-unwind" fn(Handle, *const GroupName, u32, u32, *mut c_void, usize);
 
+/// `cpg_confchg_fn_t`, which only libcpg calls.
+pub(crate) type GroupChange = unsafe extern "C-unwind" fn(
+    Handle,
+    *const GroupName,
+    *const Address,
+    usize,
+    *const Address,
+    usize,
+    *const Address,
+    usize,
+);
+
+/// `struct cpg_address`.
+#[repr(C)]
+pub(crate) struct Address([u8; 0]);
+
 /// The function that the main loop calls when a source has ended.
 pub(crate) type Destroy = unsafe extern "C-unwind" fn(gpointer);
 
@@ -47,8 +63,7 @@ pub(crate) struct GroupName {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Callbacks {
     pub(crate) deliver: Option<Deliver>,
-    /// Null or a `cpg_confchg_fn_t`, which only libcpg calls.
-    pub(crate) change: *const c_void,
+    pub(crate) change: Option<GroupChange>,
 }
 
 /// `struct mainloop_fd_callbacks`.

@@ -4,9 +4,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-void services__set_result(void *action, int agent_status, int exec_status, const char *reason);
+struct svc_action_s;
 
-void systole_services_format_result(void *action, int agent_status, int exec_status, const char *format, ...)
+void services__set_result(struct svc_action_s *action, int agent_status, int exec_status, const char *reason);
+
+void systole_services_format_result(struct svc_action_s *action, int agent_status, int exec_status, const char *format, ...)
 {
     char *reason = NULL;
 

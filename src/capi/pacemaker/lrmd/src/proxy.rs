@@ -23,10 +23,13 @@ const CONTROLLER: [&str; 2] = ["crmd", "pacemaker-controld"];
 /// The user of a process whose id has no name. No access rule can name it.
 const UNKNOWN_USER: &str = "#unprivileged";
 
-/// `crm_ipc_t`, `mainloop_io_t` and `struct ipc_client_callbacks`, which only libcrmcommon accesses.
+/// `crm_ipc_t` and `mainloop_io_t`, which only libcrmcommon accesses.
 type Ipc = c_void;
 type IpcSource = c_void;
-type IpcCallbacks = c_void;
+
+/// `struct ipc_client_callbacks`, which only libcrmcommon accesses.
+#[repr(C)]
+struct IpcCallbacks([u8; 0]);
 
 // libcrmcommon
 unsafe extern "C-unwind" {

@@ -9,6 +9,10 @@ use sys_xml::node::{self, XmlNode};
 #[unsafe(no_mangle)]
 pub(crate) static mut psk_cred_s: *mut c_void = std::ptr::null_mut();
 
+/// `pcmk__remote_t`.
+#[repr(C)]
+struct Session([u8; 0]);
+
 /// Sends a message with an id and a type. Only the reference's libcrmcommon has such sessions (`pcmk__remote_t`).
 ///
 /// # Safety
@@ -16,7 +20,7 @@ pub(crate) static mut psk_cred_s: *mut c_void = std::ptr::null_mut();
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn lrmd__remote_send_xml(
-    session: *mut c_void,
+    session: *mut Session,
     message: *mut XmlNode,
     id: u32,
     kind: *const c_char,
@@ -30,7 +34,7 @@ unsafe extern "C-unwind" fn lrmd__remote_send_xml(
         if let Some(kind) = capi_ffi::pacemaker::text(kind) {
             node::set_attribute(message, REMOTE_KIND, Some(&kind));
         }
-        let send = optional_function!(c"pcmk__remote_send_xml", fn(*mut c_void, *mut XmlNode) -> c_int);
+        let send = optional_function!(c"pcmk__remote_send_xml", fn(*mut Session, *mut XmlNode) -> c_int);
         send.map_or(libc::ENOTCONN, |send| send(session, message))
     }
 }

@@ -142,11 +142,15 @@ unsafe extern "C-unwind" fn get_message_xml(message: Option<Node>, field: Text) 
     contents(message?.elements().find(|child| field.get().is_none_or(|field| child.name() == field))).next()
 }
 
+/// `xmlDoc`.
+#[repr(C)]
+struct XmlDoc([u8; 0]);
+
 /// Returns a node's document. Creates one if there is none.
-#[entry(on_panic = None)]
+#[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn getDocPtr(node: Option<Node>) -> Option<Node> {
-    node.map(Node::document)
+unsafe extern "C-unwind" fn getDocPtr(node: Option<Node>) -> *mut XmlDoc {
+    node.map_or(null_mut(), |node| node.document().as_ptr().cast())
 }
 
 /// Returns whether a node has any content.

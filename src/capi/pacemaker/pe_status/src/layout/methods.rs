@@ -22,7 +22,7 @@ use std::ptr::null_mut;
 #[derive(Clone, Copy)]
 pub(crate) struct Methods {
     unpack: unsafe extern "C-unwind" fn(*mut Resource, *mut WorkingSet) -> gboolean,
-    find_rsc: unsafe extern "C-unwind" fn(*mut Resource, *const c_char, *const Node, c_uint) -> *mut Resource,
+    find_rsc: unsafe extern "C-unwind" fn(*mut Resource, *const c_char, *const Node, c_int) -> *mut Resource,
     parameter:
         unsafe extern "C-unwind" fn(*mut Resource, *mut Node, gboolean, *const c_char, *mut WorkingSet) -> *mut c_char,
     print: unsafe extern "C-unwind" fn(*mut Resource, *const c_char, c_long, *mut c_void),
@@ -98,8 +98,9 @@ unsafe extern "C-unwind" fn find_rsc(
     top: *mut Resource,
     name: *const c_char,
     node: *const Node,
-    flags: c_uint,
+    flags: c_int,
 ) -> *mut Resource {
+    let flags = flags.cast_unsigned();
     // SAFETY: the module's contract
     let Some(((snapshot, top), name)) = (unsafe { Snapshot::of(top).zip(text(name)) }) else { return null_mut() };
     // SAFETY: the same

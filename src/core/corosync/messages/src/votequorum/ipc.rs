@@ -223,7 +223,7 @@ pub struct InfoReply {
     pad: [u8; 5],
 }
 
-/// `votequorum_node`.
+/// `votequorum_node`, which callbacks get as `votequorum_node_t`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, FromBytes, IntoBytes, Immutable, KnownLayout)]
 #[repr(C)]
 pub struct ListedNode {

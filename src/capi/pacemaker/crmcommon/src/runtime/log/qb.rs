@@ -2,7 +2,7 @@
 
 use std::ffi::{CStr, c_char, c_int, c_uint, c_void};
 
-/// `struct qb_log_callsite`: a place in the source that logs. It belongs to libqb or to the program.
+/// The beginning of `struct qb_log_callsite`: a place in the source that logs. It belongs to libqb or to the program.
 #[repr(C)]
 pub(crate) struct Site {
     function: *const c_char,

@@ -12,7 +12,13 @@ use std::os::fd::RawFd;
 use std::ptr::null_mut;
 
 /// `qb_ipcs_service_t`.
-type Service = c_void;
+#[repr(C)]
+struct Service([u8; 0]);
+
+/// `struct qb_ipcs_service_handlers`, which only libqb reads.
+#[repr(C)]
+struct Handlers([u8; 0]);
+
 /// `qb_ipcs_dispatch_fn_t`: gets a descriptor, its events and libqb's data. Returns 0 to be called again.
 type Dispatch = unsafe extern "C-unwind" fn(RawFd, i32, *mut c_void) -> i32;
 /// `qb_ipcs_dispatch_add_fn` and `qb_ipcs_dispatch_mod_fn`.
@@ -21,7 +27,7 @@ type Watch = unsafe extern "C-unwind" fn(c_uint, RawFd, i32, *mut c_void, Dispat
 /// `struct qb_ipcs_poll_handlers`.
 #[repr(C)]
 struct PollHandlers {
-    add_job: Option<unsafe extern "C" fn()>,
+    add_job: Option<unsafe extern "C" fn(c_uint, *mut c_void, unsafe extern "C" fn(*mut c_void)) -> i32>,
     add: Watch,
     change: Watch,
     remove: unsafe extern "C-unwind" fn(RawFd) -> i32,
@@ -43,7 +49,7 @@ const SLOW: c_uint = 2;
 
 #[link(name = "qb")]
 unsafe extern "C-unwind" {
-    fn qb_ipcs_create(name: *const c_char, id: i32, transport: c_uint, handlers: *mut c_void) -> *mut Service;
+    fn qb_ipcs_create(name: *const c_char, id: i32, transport: c_uint, handlers: *mut Handlers) -> *mut Service;
     fn qb_ipcs_request_rate_limit(service: *mut Service, limit: c_uint);
     fn qb_ipcs_enforce_buffer_size(service: *mut Service, size: u32);
     fn qb_ipcs_poll_handlers_set(service: *mut Service, handlers: *const PollHandlers);
@@ -120,7 +126,7 @@ pub(crate) unsafe extern "C-unwind" fn remove(fd: RawFd) -> i32 {
 unsafe extern "C-unwind" fn mainloop_add_ipc_server(
     name: *const c_char,
     kind: c_uint,
-    handlers: *mut c_void,
+    handlers: *mut Handlers,
 ) -> *mut Service {
     // SAFETY: the caller's contract, passed on
     unsafe { mainloop_add_ipc_server_with_prio(name, kind, handlers, MEDIUM) }
@@ -135,7 +141,7 @@ unsafe extern "C-unwind" fn mainloop_add_ipc_server(
 unsafe extern "C-unwind" fn mainloop_add_ipc_server_with_prio(
     name: *const c_char,
     kind: c_uint,
-    handlers: *mut c_void,
+    handlers: *mut Handlers,
     priority: c_uint,
 ) -> *mut Service {
     const FUNCTION: &CStr = c"mainloop_add_ipc_server_with_prio";
