@@ -2,19 +2,27 @@
 //!
 //! Our structures have names of their own, so the first sentence of each one's comment names the C types that it stands for:
 //! "`cib_t`", "The beginning of `stonith_api_operations_t`", or "`ll_cluster_t`, followed by the library's own fields". A pointer
-//! to it agrees only with a pointer to one of these.
+//! to it agrees only with a pointer to one of these. If callers cannot see a type's fields, the sentence may end with "in a layout
+//! of our own".
+//!
+//! `const` is no part of the ABI, and the libraries take shared references to objects that C calls mutable. So it only counts
+//! where a header has it and a library does not.
 
-use super::layout::Layout;
-use super::types::{Reader, Record, Type};
+use super::layout::{Field, Layout};
+use super::reader::Reader;
+use super::types::{Record, Type};
 use std::{collections::BTreeSet, path::PathBuf};
 use xtask::Result;
+
+/// The file and name of each of some structures.
+pub(super) type Structures = BTreeSet<(PathBuf, String)>;
 
 /// Compares types with those of one header, and collects the differences.
 pub(super) struct Comparison<'a> {
     reader: Reader<'a>,
     pub(super) differences: Vec<String>,
-    /// The file and name of each structure whose layout was compared.
-    pub(super) compared: BTreeSet<(PathBuf, String)>,
+    /// The structures whose layout was compared.
+    pub(super) compared: Structures,
 }
 
 impl<'a> Comparison<'a> {
@@ -42,18 +50,19 @@ impl<'a> Comparison<'a> {
     }
 
     fn agree(&mut self, place: &str, ours: &Type, theirs: &Type) -> Result<bool> {
-        let is_compatible = |a: &Option<bool>, b: &Option<bool>| a.is_none() || b.is_none() || a == b;
         Ok(match (ours, theirs) {
-            (Type::Void, Type::Void) | (Type::Bool, Type::Bool) => true,
+            (Type::Void, Type::Void) | (Type::Bool, Type::Bool) | (Type::Never, _) => true,
             (Type::Integer { size, is_signed }, Type::Integer { size: c_size, is_signed: is_c_signed }) => {
-                size == c_size && is_compatible(is_signed, is_c_signed)
+                size == c_size && (is_signed.is_none() || is_c_signed.is_none() || is_signed == is_c_signed)
             }
             (Type::Float { size }, Type::Float { size: c_size }) => size == c_size,
             (Type::Pointer { target, is_const }, Type::Pointer { target: c_target, is_const: is_c_const }) => {
-                is_compatible(is_const, is_c_const) && self.agree(place, target, c_target)?
+                let may_break_promise = *is_const == Some(false) && *is_c_const == Some(true);
+                self.targets_agree(place, target, c_target)? && !may_break_promise
             }
             (Type::Array { element, length }, Type::Array { element: c_element, length: c_length }) => {
-                length == c_length && self.agree(place, element, c_element)?
+                // bindgen gives the length 0 to an array that is declared without one.
+                (length == c_length || *c_length == 0) && self.agree(place, element, c_element)?
             }
             (Type::Function { parameters, is_variadic, .. }, Type::Function { parameters: c, is_variadic: v, .. })
                 if parameters.len() == c.len() && is_variadic == v =>
@@ -63,6 +72,22 @@ impl<'a> Comparison<'a> {
             (Type::Record(record), Type::Record(c_record)) => self.stands_for(record, c_record)?,
             _ => false,
         })
+    }
+
+    /// Returns whether the targets of two pointers agree.
+    fn targets_agree(&mut self, place: &str, ours: &Type, theirs: &Type) -> Result<bool> {
+        match (ours, theirs) {
+            // Only the header's comment says what the target is.
+            (_, Type::Void) => Ok(true),
+            // C wraps an array of numbers in a structure, or passes a pointer to the first element.
+            (Type::Array { element, .. }, Type::Record(_)) if !matches!(**element, Type::Record(_)) => {
+                self.contents(place, ours, theirs).map(|()| true)
+            }
+            (Type::Array { element, .. }, _) if !matches!(theirs, Type::Array { .. }) => {
+                self.agree(place, element, theirs)
+            }
+            _ => self.agree(place, ours, theirs),
+        }
     }
 
     /// Returns whether a record names a C type. Where the header shows the fields of that type, they must be the record's.
@@ -93,22 +118,22 @@ impl<'a> Comparison<'a> {
         Ok(found)
     }
 
-    /// Compares the offsets and types of all fields, and the sizes. Does nothing if the header hides the fields.
+    /// Compares the offsets and types of all fields, and the sizes. Does nothing if only the header hides the fields.
     pub(super) fn layouts(&mut self, record: &Record, c_record: &Record) -> Result<()> {
-        let theirs = Layout::of(self.reader, &Type::Record(c_record.clone()))?;
-        if theirs.fields.is_empty() {
-            return Ok(());
-        }
-        let ours = Layout::of(self.reader, &Type::Record(record.clone()))?;
+        let summary = record.summary();
+        let ours = self.reader.layout(&Type::Record(record.clone()))?;
         // A type without fields is a name for what a library only passes on.
         if ours.fields.is_empty() && !ours.is_cut_short {
             self.compared.insert(record.place());
             return Ok(());
         }
+        let theirs = self.reader.layout(&Type::Record(c_record.clone()))?;
+        if theirs.fields.is_empty() || summary.contains("in a layout of our own") {
+            return Ok(());
+        }
         self.compared.extend(ours.records.iter().map(Record::place));
 
         let place = &format!("{} as {}", record.name, c_record.name);
-        let summary = record.summary();
         let has_right_size = if summary.starts_with("The beginning of") {
             !ours.is_cut_short && ours.fields.len() <= theirs.fields.len()
         } else if summary.contains("followed by") {
@@ -127,8 +152,10 @@ impl<'a> Comparison<'a> {
         for (field, c_field) in ours.fields.iter().zip(&theirs.fields) {
             let place = format!("{place}{}", field.name);
 
-            // Two fields of one type could have changed places.
-            let namesake = theirs.fields.iter().find(|other| other.name == field.name);
+            // Two fields of one type could have changed places. A number and a pointer only share their name by chance.
+            let is_namesake =
+                |other: &&Field| other.name == field.name && other.kind.is_address() == field.kind.is_address();
+            let namesake = theirs.fields.iter().find(is_namesake);
             let c_offset = namesake.unwrap_or(c_field).offset;
             if field.offset != c_field.offset || field.offset != c_offset {
                 self.differences.push(format!("{place}: at offset {}, but the header has {c_offset}", field.offset));
@@ -141,6 +168,9 @@ impl<'a> Comparison<'a> {
                 (Type::Pointer { target, .. }, Type::Pointer { .. } | Type::Function { .. })
                 | (Type::Pointer { .. } | Type::Function { .. }, Type::Pointer { target, .. })
                     if matches!(**target, Type::Void) => {}
+                // Callers cannot use a pointer to a structure without fields, so any address can take its place.
+                (Type::Function { .. }, Type::Pointer { target, .. })
+                    if self.reader.layout(target)?.fields.is_empty() => {}
                 // Whoever owns a field's target writes to it, whatever the other side may do.
                 (Type::Pointer { target, .. }, Type::Pointer { .. }) => {
                     self.types(&place, &Type::Pointer { target: target.clone(), is_const: None }, &c_field.kind)?;
@@ -164,15 +194,19 @@ impl<'a> Comparison<'a> {
         }
 
         for ((name, member), (_, c_member)) in members.iter().zip(&c_members) {
-            let place = format!("{place}.{name}");
-            let ours = Layout::of(self.reader, member)?;
-            let theirs = Layout::of(self.reader, c_member)?;
-            if ours.extent() != theirs.extent() {
-                self.differences.push(format!("{place}: {}, but the header has {}", ours.extent(), theirs.extent()));
-            }
-            self.compared.extend(ours.records.iter().map(Record::place));
-            self.fields(&place, &ours, &theirs)?;
+            self.contents(&format!("{place}.{name}"), member, c_member)?;
         }
         Ok(())
+    }
+
+    /// Compares the layouts of two types, whatever their names.
+    fn contents(&mut self, place: &str, ours: &Type, theirs: &Type) -> Result<()> {
+        let ours = self.reader.layout(ours)?;
+        let theirs = self.reader.layout(theirs)?;
+        if ours.extent() != theirs.extent() {
+            self.differences.push(format!("{place}: {}, but the header has {}", ours.extent(), theirs.extent()));
+        }
+        self.compared.extend(ours.records.iter().map(Record::place));
+        self.fields(place, &ours, &theirs)
     }
 }

@@ -20,6 +20,10 @@ const BELOW_PACEMAKER: &str = "gnutls/gnutls.h qb/qbipcs.h qb/qblog.h";
 const INTERNAL: &str = "crm_internal.h crm/cib/internal.h crm/cluster/internal.h crm/common/alerts_internal.h \
     crm/fencing/internal.h crm/lrmd_internal.h crm/services_internal.h crm/pengine/internal.h";
 
+/// The files of shared crates whose structures are those of Pacemaker 2.1, under names that 3.0 has for others. If an export of
+/// 3.0 used one, it would still be compared.
+const ONLY_OF_OLDER: [&str; 2] = ["scheduling/src/objects_2.rs", "ffi/src/pacemaker/output.rs"];
+
 /// Heartbeat's headers, and those of cluster-glue whose structures libhbclient uses.
 const HEARTBEAT: &str = "heartbeat/hb_api.h ocf/oc_event.h saf/ais.h clplumbing/ipc.h clplumbing/GSource_internal.h";
 
@@ -40,19 +44,34 @@ pub(super) fn read_headers(family: &str) -> Result<Vec<Rc<Module>>> {
     Ok(vec![read_c(&source, &flags)?])
 }
 
-fn read_pacemaker(generation: &Generation) -> Result<Vec<Rc<Module>>> {
-    let own = generation.headers();
-    let corosync = format!("-I{}", layout::root().join("include").display());
-    let source = include_all(&names_of_headers(&own)?) + &include_each(BELOW_PACEMAKER);
-    let public = read_c(&source, &[compiler_flags(&own)?, vec![corosync.clone()]].concat())?;
+/// Returns the headers of a later release, if a family's libraries have some of its functions.
+pub(super) fn read_later_headers(family: &str) -> Result<Option<Rc<Module>>> {
+    (family == "pacemaker").then(|| read_installed(&NEWER)).transpose()
+}
 
+/// Returns whether a file of a crate that families share has structures for this one.
+pub(super) fn uses(family: &str, file: &Path) -> bool {
+    family != "pacemaker-3" || !ONLY_OF_OLDER.iter().any(|other| file.ends_with(other))
+}
+
+fn read_installed(generation: &Generation) -> Result<Rc<Module>> {
+    let own = generation.headers();
+    let source = include_all(&names_of_headers(&own)?) + &include_each(BELOW_PACEMAKER);
+    read_c(&source, &[compiler_flags(&own)?, vec![flag_for_corosync()]].concat())
+}
+
+fn flag_for_corosync() -> String {
+    format!("-I{}", layout::root().join("include").display())
+}
+
+fn read_pacemaker(generation: &Generation) -> Result<Vec<Rc<Module>>> {
     let upstream = packages::pacemaker_source_of((generation.pacemaker, generation.debian.1))?;
     let mut flags = compiler_flags(&upstream.join("include"))?;
     // Upstream's `configure` would write `config.h` and `crm_config.h`.
-    let configured = [Path::new(env!("CARGO_MANIFEST_DIR")).join("src/prototypes"), own];
+    let configured = [Path::new(env!("CARGO_MANIFEST_DIR")).join("src/prototypes"), generation.headers()];
     flags.extend(configured.map(|directory| format!("-I{}", directory.display())));
-    flags.push(corosync);
-    Ok(vec![public, read_c(&include_each(INTERNAL), &flags)?])
+    flags.push(flag_for_corosync());
+    Ok(vec![read_installed(generation)?, read_c(&include_each(INTERNAL), &flags)?])
 }
 
 fn all_below(include: &Path, directory: &str) -> Result<String> {
@@ -73,7 +92,7 @@ pub(super) fn read_c(source: &str, flags: &[String]) -> Result<Rc<Module>> {
         // to tell enumerations from other integers
         .default_enum_style(EnumVariation::Rust { non_exhaustive: false })
         // These are many, and none is ours.
-        .blocklist_function("(g|gnutls|xml|html|xslt|qb_log|qb_ipc.)[_A-Z].*")
+        .blocklist_function("(gnutls|qb_log|qb_ipc.)_.*|(xml|html|xslt)[A-Z].*")
         .generate_comments(false)
         .layout_tests(false)
         .formatter(Formatter::None)

@@ -1,6 +1,6 @@
 //! The offsets and sizes that C gives to a type.
 
-use super::types::{Reader, Record, Type};
+use super::types::{Record, Type};
 use xtask::Result;
 
 /// The fields of a type, with nested structures and arrays taken apart.
@@ -24,7 +24,7 @@ pub(super) struct Field {
 
 impl Layout {
     /// Returns a type's layout by the rules of C.
-    pub(super) fn of(reader: Reader<'_>, kind: &Type) -> Result<Layout> {
+    pub(super) fn of(kind: &Type, fields_of: &impl Fn(&Record) -> Result<Vec<(String, Type)>>) -> Result<Layout> {
         let single = |size| {
             let fields = vec![Field { name: String::new(), offset: 0, kind: kind.clone() }];
             Layout { fields, size, alignment: size, ..Layout::default() }
@@ -36,26 +36,26 @@ impl Layout {
             Type::Pointer { .. } | Type::Function { .. } => layout = single(size_of::<usize>()),
             Type::Array { element, length } => {
                 for index in 0..*length {
-                    layout.append(&format!("[{index}]"), Layout::of(reader, element)?);
+                    layout.append(&format!("[{index}]"), Layout::of(element, fields_of)?);
                 }
             }
             Type::Record(record) if record.has_c_layout() => {
-                let members = reader.fields(record)?;
+                let members = fields_of(record)?;
                 if record.is_union() && members.len() > 1 {
                     layout = single(1);
                     for (_, member) in &members {
-                        let member = Layout::of(reader, member)?;
+                        let member = Layout::of(member, fields_of)?;
                         layout.size = layout.size.max(member.size);
                         layout.alignment = layout.alignment.max(member.alignment);
                     }
                 } else {
                     for (name, member) in &members {
-                        layout.append(&format!(".{name}"), Layout::of(reader, member)?);
+                        layout.append(&format!(".{name}"), Layout::of(member, fields_of)?);
                     }
                 }
                 layout.finish(record)?;
             }
-            Type::Void | Type::Record(_) | Type::Foreign(_) => layout.is_cut_short = true,
+            Type::Void | Type::Never | Type::Record(_) | Type::Foreign(_) => layout.is_cut_short = true,
         }
         Ok(layout)
     }

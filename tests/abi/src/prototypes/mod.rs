@@ -7,12 +7,14 @@
 mod compare;
 mod families;
 mod layout;
+mod reader;
 mod sources;
 mod types;
 
 use crate::workspace::{self, Library, Package, read_text, source_files};
-use compare::Comparison;
+use compare::{Comparison, Structures};
 use harness::abi;
+use reader::Reader;
 use sources::{Module, Sources, arguments_of, attributes};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -20,7 +22,7 @@ use std::{
     rc::Rc,
 };
 use syn::{ForeignItem, Item, Stmt};
-use types::{Reader, Type};
+use types::Type;
 use xtask::{Result, stage::Stage};
 
 /// The list of the symbols and structures that no header describes.
@@ -41,7 +43,7 @@ struct Findings {
     /// The names of symbols that no header declares.
     undeclared: BTreeSet<String>,
     symbols: usize,
-    structures: BTreeSet<(PathBuf, String)>,
+    structures: Structures,
 }
 
 /// Returns all differences between the libraries and their headers, and all that could not be compared.
@@ -55,14 +57,16 @@ pub fn find_differences(stage: &Stage) -> Result<Vec<String>> {
     let mut findings = Findings::default();
     for name in families::FAMILIES {
         let sources = Sources::new(roots.clone(), name == "pacemaker-3");
-        let family = Family { name, sources, headers: families::read_headers(name)? };
-        for found in &crates {
-            if found.family == name || !families::FAMILIES.contains(&&*found.family) {
-                family.compare_structures(found, &mut findings)?;
-            }
-            if found.family == name && found.is_library {
-                family.compare_symbols(found, stage, &mut findings)?;
-            }
+        let headers = families::read_headers(name)?;
+        let family = Family { name, sources, headers, later: families::read_later_headers(name)? };
+
+        let is_shared = |found: &Crate| !families::FAMILIES.contains(&&*found.family);
+        let mut described = Structures::new();
+        for found in crates.iter().filter(|found| found.family == name || is_shared(found)) {
+            described.extend(family.compare_structures(found, &mut findings)?);
+        }
+        for found in crates.iter().filter(|found| found.family == name && found.is_library) {
+            family.compare_symbols(found, stage, &described, &mut findings)?;
         }
     }
     println!("compared {} symbols and {} structures", findings.symbols, findings.structures.len());
@@ -84,6 +88,8 @@ struct Family {
     sources: Sources,
     /// The first header that has a declaration decides.
     headers: Vec<Rc<Module>>,
+    /// The headers of a later release, for the symbols that `headers` lack.
+    later: Option<Rc<Module>>,
 }
 
 impl Family {
@@ -91,8 +97,15 @@ impl Family {
         self.headers.iter().map(|header| Reader { sources: &self.sources, header })
     }
 
-    /// Compares each symbol that a library exports.
-    fn compare_symbols(&self, library: &Crate, stage: &Stage, findings: &mut Findings) -> Result<()> {
+    /// Compares each symbol that a library exports. A structure that is `described` by the family's own headers keeps that
+    /// layout in the functions of a later release.
+    fn compare_symbols(
+        &self,
+        library: &Crate,
+        stage: &Stage,
+        described: &Structures,
+        findings: &mut Findings,
+    ) -> Result<()> {
         let modules = self.sources.modules_of(&library.name)?;
         let symbols = abi::exported_names(&stage.built.join(format!("lib{}.so", library.name)))?;
         if symbols.is_empty() {
@@ -100,14 +113,20 @@ impl Family {
         }
 
         for symbol in symbols {
-            let declared =
-                self.readers().find_map(|reader| Some((reader, declaration(reader, reader.header, &symbol)?)));
+            let later = self.later.iter().map(|header| Reader { sources: &self.sources, header });
+            let declared = self
+                .readers()
+                .chain(later)
+                .find_map(|reader| Some((reader, declaration(reader, reader.header, &symbol)?)));
             let Some((reader, theirs)) = declared else {
                 findings.undeclared.insert(symbol);
                 continue;
             };
             let ours = definition(reader, &modules, &symbol)?;
             let mut comparison = Comparison::new(reader);
+            if self.later.as_ref().is_some_and(|later| Rc::ptr_eq(later, reader.header)) {
+                comparison.compared.clone_from(described);
+            }
             comparison.types(&symbol, &ours, &theirs?)?;
             findings.symbols += 1;
             findings.add(self.name, comparison);
@@ -115,9 +134,11 @@ impl Family {
         Ok(())
     }
 
-    /// Compares each structure of a crate that names one of the family's.
-    fn compare_structures(&self, owner: &Crate, findings: &mut Findings) -> Result<()> {
-        for module in self.sources.modules_of(&owner.name)? {
+    /// Compares each structure of a crate that names one of the family's. Returns those that it has compared.
+    fn compare_structures(&self, owner: &Crate, findings: &mut Findings) -> Result<Structures> {
+        let mut described = Structures::new();
+        let modules = self.sources.modules_of(&owner.name)?;
+        for module in modules.into_iter().filter(|module| families::uses(self.name, &module.file)) {
             let has_c_layout = |item: &&Rc<Item>| arguments_of(attributes(item), "repr").iter().any(|word| word == "C");
             for item in module.items.iter().filter(has_c_layout) {
                 for reader in self.readers() {
@@ -133,12 +154,13 @@ impl Family {
                     let is_compared = !comparison.compared.is_empty();
                     findings.add(self.name, comparison);
                     if is_compared {
+                        described.insert(record.place());
                         break;
                     }
                 }
             }
         }
-        Ok(())
+        Ok(described)
     }
 }
 
@@ -215,7 +237,7 @@ fn list_crates(capi: &Path) -> Result<(BTreeMap<String, PathBuf>, Vec<Crate>)> {
 
 /// Returns the file and name of each `repr(C)` structure and union. Searches the text, so that it finds those in macros and
 /// functions, too.
-fn list_structures(capi: &Path) -> Result<BTreeSet<(PathBuf, String)>> {
+fn list_structures(capi: &Path) -> Result<Structures> {
     let mut found = BTreeSet::new();
     for file in source_files(capi, &["rs"])? {
         for rest in read_text(&file)?.split("#[repr(C").skip(1) {

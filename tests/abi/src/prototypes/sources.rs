@@ -44,7 +44,7 @@ impl Module {
     /// Returns bindgen's output as a module.
     pub(super) fn of_bindings(text: &str) -> Result<Rc<Module>> {
         let file = syn::parse_file(text).map_err(|error| format!("bindgen's output: {error}"))?;
-        let items = file.items.into_iter().map(Rc::new).collect();
+        let items = file.items.into_iter().map(|item| Rc::new(as_alias(&item).unwrap_or(item))).collect();
         Ok(Rc::new(Module { path: Vec::new(), file: PathBuf::new(), items }))
     }
 
@@ -103,7 +103,7 @@ impl Sources {
             let child_path = [&path[..], &[name]].concat();
             if let Some((_, content)) = child.content {
                 self.add_module(child_path, file, &below, content)?;
-            } else if let Some(other) = texts_of(&child.attrs, "path").next() {
+            } else if let Some(other) = self.path_in(&child.attrs) {
                 self.read_file(child_path, &file.with_file_name(other), true)?;
             } else if below.join("mod.rs").exists() {
                 self.read_file(child_path, &below.join("mod.rs"), true)?;
@@ -113,6 +113,17 @@ impl Sources {
         }
         self.modules.borrow_mut().insert(path.clone(), Rc::new(Module { path, file: file.to_owned(), items }));
         Ok(())
+    }
+
+    /// Returns the file that a module's `path` attribute names, also one in a `cfg_attr` that holds.
+    fn path_in(&self, attributes: &[Attribute]) -> Option<String> {
+        let conditional = |attribute: &Attribute| {
+            let parts = attribute.parse_args_with(Punctuated::<Meta, Token![,]>::parse_terminated).ok()?;
+            let pair = parts.last()?.require_name_value().ok()?;
+            if pair.path.is_ident("path") && self.holds(parts.first()?) { text_of(&pair.value) } else { None }
+        };
+        let mut candidates = attributes.iter().filter(|attribute| attribute.path().is_ident("cfg_attr"));
+        candidates.find_map(conditional).or_else(|| texts_of(attributes, "path").next())
     }
 
     /// Returns whether all `cfg` among the attributes hold for a library.
@@ -206,6 +217,15 @@ impl Sources {
         }
         Ok(None)
     }
+}
+
+/// Returns the type alias that a `use` stands for, which is how bindgen writes the `typedef` of an enumeration.
+fn as_alias(item: &Item) -> Option<Item> {
+    let Item::Use(import) = item else { return None };
+    let mut imports = Vec::new();
+    list_imports(&import.tree, &[], &mut imports);
+    let (name, path) = imports.pop()?;
+    syn::parse_str(&format!("type {name} = {};", path.last()?)).ok()
 }
 
 /// Adds each name that a `use` introduces, or `*`, with its path.
