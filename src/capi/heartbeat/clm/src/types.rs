@@ -23,7 +23,7 @@ pub(crate) enum Error {
 
 /// `SaVersionT`, which this library ignores.
 #[repr(C)]
-pub(crate) struct CVersion([u8; 0]);
+pub struct CVersion([u8; 0]);
 
 /// `SaNameT`.
 #[repr(C)]
