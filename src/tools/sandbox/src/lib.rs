@@ -8,6 +8,7 @@
 #![forbid(unsafe_code)]
 
 pub mod client;
+mod cuts;
 mod file_system;
 pub mod nodes;
 pub mod options;

@@ -2,10 +2,7 @@
 //!
 //! This runs in a server with its own mounts, so the absolute paths here are not this machine's.
 
-use crate::{
-    Result, saved_cib,
-    settling::{Cuts, TIMEOUT},
-};
+use crate::{Result, cuts::Cuts, saved_cib};
 use std::{
     fmt::Write,
     fs, io,
@@ -13,6 +10,7 @@ use std::{
     process::Command,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     thread,
+    time::Duration,
 };
 use virtual_hosts::{
     cluster::{
@@ -30,6 +28,9 @@ pub(crate) const SYSTEM_PATH: &str = "/usr/sbin:/usr/bin:/sbin:/bin";
 /// The whole environment of the daemons. The user's could point tools at a real cluster (`CIB_server`) or a proxy.
 pub const ENVIRONMENT: [(&str, &str); 4] =
     [("PATH", SYSTEM_PATH), ("HOME", "/root"), ("SHELL", "/bin/bash"), ("LANG", "C.UTF-8")];
+
+/// The default timeout for the cluster to form, or to become idle.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(240);
 
 /// Timeouts in seconds: of a tool, and for a node to boot or shut down.
 pub(crate) const TOOL_TIMEOUT: u32 = 60;

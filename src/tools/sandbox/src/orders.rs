@@ -1,6 +1,9 @@
 //! The orders with which a user breaks and repairs the nodes of a sandbox or a playground.
 
-use crate::{Result, nodes::Nodes, settling::TIMEOUT};
+use crate::{
+    Result,
+    nodes::{Nodes, TIMEOUT},
+};
 use core_types::MILLIS;
 use std::time::Duration;
 use virtual_hosts::network_conditions::{NetworkConditions, PathConditions};

@@ -4,7 +4,7 @@ use crate::{
     Result,
     client::NAMESPACE_ADVICE,
     file_system::{FileSystem, HOME},
-    nodes::{Nodes, Plan, SYSTEM_PATH},
+    nodes::{Nodes, Plan, SYSTEM_PATH, TIMEOUT},
     options::Options,
     orders,
     protocol::{self, Job, Reply, Request, SOCKET},
@@ -214,7 +214,7 @@ fn configure(nodes: &Nodes, users: Option<&Document>) -> Result<()> {
         let text = cib.text(configuration, Form::Formatted);
         nodes.merge_configuration(&text).map_err(|reason| format!("the cluster has refused --cib: {reason}"))?;
     }
-    nodes.await_idle(crate::settling::TIMEOUT)
+    nodes.await_idle(TIMEOUT)
 }
 
 /// Carries out the request of a program in the sandbox.

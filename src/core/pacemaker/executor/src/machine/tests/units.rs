@@ -400,3 +400,18 @@ fn a_probe_waits_for_a_unit_in_a_transition() {
         assert_eq!(sim.notices(ONE), ["reply 3", "monitor 3 0 0"]);
     }
 }
+
+#[test]
+fn a_monitored_unit_is_watched_if_the_setting_is_true() {
+    for (setting, expected) in [("true", Some(Service::Unit("web".to_owned()))), ("false", None)] {
+        let mut sim = simulation("systemd");
+        let monitor = format!(
+            "lrmd_rsc_id='u' lrmd_rsc_action='monitor' lrmd_rsc_interval='60000'>\
+             <attributes CRM_meta_monitor_on_exit='{setting}'/></lrmd_rsc>"
+        );
+        sim.request(ONE, "lrmd_rsc_exec", "", &monitor);
+        answer_load(&mut sim);
+        answer(&mut sim, UnitAnswer::Text("active".to_owned()));
+        assert_eq!(sim.watches.remove("u"), expected);
+    }
+}
