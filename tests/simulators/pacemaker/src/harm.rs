@@ -19,6 +19,8 @@ pub(crate) struct Harm {
     stops: BTreeMap<Resource, usize>,
     /// The resources that a user wants restarted, each with the nodes on which it has not been started since.
     due_restarts: BTreeSet<(Resource, usize)>,
+    /// The number of restarts that users have asked for.
+    restart_requests: BTreeMap<Resource, usize>,
     downtimes: BTreeMap<Resource, Duration>,
     /// The time up to which `downtimes` are counted.
     counted_until: Duration,
@@ -61,6 +63,7 @@ impl Harm {
 
     /// Records that a user wants a resource restarted, on whichever of this many nodes it runs.
     pub(crate) fn record_restart_request(&mut self, resource: Resource, nodes: usize) {
+        *self.restart_requests.entry(resource).or_default() += 1;
         self.due_restarts.extend((0..nodes).map(|node| (resource, node)));
     }
 
@@ -92,7 +95,9 @@ impl Harm {
             return Some(format!("node {} loses its power {count} times", node + 1));
         }
 
-        let stop = self.stops.iter().find(|(resource, count)| other.stops.get(resource) < Some(count));
+        // The other run may have refused a restart, because the resource did not look active at that moment.
+        let allowed = |resource| other.stops.get(resource).max(other.restart_requests.get(resource));
+        let stop = self.stops.iter().find(|(resource, count)| allowed(*resource) < Some(count));
         if let Some((resource, count)) = stop {
             return Some(format!("{resource:?} is stopped or demoted {count} times"));
         }
