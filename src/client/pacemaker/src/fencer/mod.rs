@@ -38,8 +38,8 @@
 //! Counterpart: the connection in `lib/fencing/st_client.c` (2.1.5). The messages are in `core_messages::fencer`.
 
 #[cfg(feature = "tokio")]
-mod asynchronous;
-mod blocking;
+mod async_client;
+mod client;
 mod error;
 mod reply;
 mod requests;
@@ -49,8 +49,8 @@ mod tests;
 mod wait;
 
 #[cfg(feature = "tokio")]
-pub use asynchronous::AsyncClient;
-pub use blocking::{Client, forget_node};
+pub use async_client::AsyncClient;
+pub use client::{Client, forget_node};
 pub use core_agents::{ExecStatus, Outcome};
 pub use core_cib_model::values::NodeName;
 pub use core_messages::fencer::{
