@@ -17,6 +17,10 @@
 # make install         installs; DESTDIR= prefix= libdir= sbindir= includedir= sysconfdir=
 #                      localstatedir= mandir= unitdir= daemondir=
 # make uninstall       removes the installed files; needs the same settings
+# make libs            builds only C libraries: all, or those in LIBS="cpg quorum" or LIBS=corosync;
+#                      PROGRAMS="corosync corosync-tools" adds programs; PACEMAKER_ABI=2.1 or 3.0
+# make install-libs    builds and installs these, with the settings of make install; prefix=/usr/local
+# make uninstall-libs  removes them; needs the same settings
 # make clean           removes the target folder
 
 CARGO ?= cargo
@@ -26,6 +30,7 @@ XTASK = $(NEED_CARGO) $(if $(SYSTOLE_XTASK),"$(SYSTOLE_XTASK)",$(RUN) xtask --)
 LAYOUT = --destdir "$(DESTDIR)" --prefix "$(prefix)" --libdir "$(libdir)" --sbindir "$(sbindir)" \
 	--includedir "$(includedir)" --sysconfdir "$(sysconfdir)" --localstatedir "$(localstatedir)" \
 	--mandir "$(mandir)" --unitdir "$(unitdir)" --daemondir "$(daemondir)"
+SELECTION = --libs "$(LIBS)" --programs "$(PROGRAMS)"
 
 # See xtask/suites.txt. make passes their settings in the environment.
 SETS = check ci release-check
@@ -59,7 +64,13 @@ deb:
 install uninstall:
 	$(XTASK) $@ $(LAYOUT)
 
+libs:
+	$(XTASK) $@ $(SELECTION)
+
+install-libs uninstall-libs:
+	$(XTASK) $@ $(SELECTION) $(LAYOUT)
+
 clean:
 	$(CARGO) clean
 
-.PHONY: all help demo playground $(SETS) $(SUITES) suites results setup tarball deb install uninstall clean
+.PHONY: all help demo playground $(SETS) $(SUITES) suites results setup tarball deb install uninstall libs install-libs uninstall-libs clean

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * libcfg: the daemon's own administration: status of links, shutdown with the consent of clients, removal of nodes, reload of the
- * configuration.
+ * configuration. See cfg_overview(3).
+ *
+ * Unless a comment says otherwise, the caller keeps what it passes, and the library needs it only during the call. The caller also
+ * provides the memory for results.
  */
 #ifndef COROSYNC_CFG_H_DEFINED
 #define COROSYNC_CFG_H_DEFINED
@@ -88,8 +91,8 @@ cs_error_t corosync_cfg_finalize(
 	corosync_cfg_handle_t cfg_handle);
 
 /*
- * Returns names and states of this node's links. They are two arrays of `interface_count` strings. The caller frees each string
- * and both arrays.
+ * Returns names and states of this node's links. They are two arrays of `interface_count` strings. The library allocates them.
+ * After a success, the caller frees each string and both arrays with free(3).
  *
  * CS_ERR_BAD_HANDLE: `cfg_handle` is invalid or was finalized.
  * CS_ERR_INVALID_PARAM: a pointer is null.

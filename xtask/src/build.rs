@@ -1,11 +1,15 @@
-//! Builds the libraries and programs: all of them for release, or those of the demo.
+//! Builds the libraries and programs: all or some of them for release, or those of the demo.
 
 use crate::{
     Result,
     crates::Crates,
     families,
-    generation::{Generation, standalone_products},
-    layout, packages, run,
+    generation::{self, Generation, standalone_products},
+    layout,
+    libraries::{self, Selection},
+    packages,
+    requirements::{ALREADY_CHECKED, BUILD, Requirement},
+    run, settings,
 };
 use std::{env, path::PathBuf, process::Command};
 
@@ -16,11 +20,53 @@ pub(crate) const SUITES: &str = "suites";
 pub fn build() -> Result<()> {
     packages::for_build()?;
     println!("building libraries and daemons for release");
-    let mut cargo = cargo_build("release", all_packages()?)?;
+    println!("{}", generation::describe_choice());
+    build_for_release(all_packages()?, &BUILD)
+}
+
+/// Builds some libraries and programs for release, and asks only for the packages that they need. Returns their directory.
+pub fn build_selection(selection: &Selection) -> Result<PathBuf> {
+    let crates = packages_making(&selection.products())?;
+    let needed = libraries::requirements_of(&crates)?;
+    packages::ensure_installed(&needed)?;
+
+    println!("building for release: {}", selection.products().join(" "));
+    if selection.has_family(libraries::PACEMAKER) {
+        println!("{}", generation::describe_choice());
+    }
+    build_for_release(crates, &needed)?;
+    Ok(layout::target()?.join("release"))
+}
+
+/// Builds some crates for release. The caller has checked that the system has what is `needed`.
+fn build_for_release(packages: Vec<String>, needed: &[Requirement]) -> Result<()> {
+    let mut cargo = cargo_build("release", packages)?;
+    cargo.env(ALREADY_CHECKED, "1");
+    add_search_paths(&mut cargo, needed);
     remap_source_paths(&mut cargo)?;
     // Debug information for the compressors' C code would contain paths of this machine.
     cargo.env("CFLAGS", format!("-g0 {}", env::var("CFLAGS").unwrap_or_default()));
     run::run(&mut cargo)
+}
+
+/// Makes the C compiler, libclang and the linker find the libraries that `PKG_CONFIG_PATH` names.
+fn add_search_paths(cargo: &mut Command, needed: &[Requirement]) {
+    if !settings::is_set("PKG_CONFIG_PATH") {
+        return;
+    }
+    for (variable, option, flag) in [("CPATH", "--cflags-only-I", "-I"), ("LIBRARY_PATH", "--libs-only-L", "-L")] {
+        // Without apt, a missing module was only a note. The build fails later if it really needs it.
+        let modules = needed.iter().filter_map(|requirement| requirement.file.strip_suffix(".pc"));
+        let answers = modules.filter_map(|module| run::output(Command::new("pkg-config").args([option, module])).ok());
+        let flags = answers.collect::<Vec<_>>().join(" ");
+
+        let given = settings::text(variable);
+        let found = flags.split_whitespace().filter_map(|word| word.strip_prefix(flag));
+        let directories: Vec<&str> = given.split_terminator(':').chain(found).collect();
+        if !directories.is_empty() {
+            cargo.env(variable, directories.join(":"));
+        }
+    }
 }
 
 /// Returns the names under which cargo builds the C libraries.

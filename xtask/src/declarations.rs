@@ -1,8 +1,8 @@
 //! Reads the declarations in a public header with the comments above them. Systole's headers are regular: a declaration begins
 //! in the first column, and a comment belongs to what follows it without an empty line.
 
-use crate::{Result, layout};
-use std::fs;
+use crate::Result;
+use std::{fs, path::Path};
 
 /// A declaration, or several functions in a row that share a comment.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -16,11 +16,32 @@ pub struct Declaration {
 impl Declaration {
     /// Returns the functions' names. Empty for types and macros.
     pub fn functions(&self) -> Vec<String> {
-        if self.source.starts_with(['#', 't']) || self.source.starts_with("struct") || self.source.starts_with("static")
-        {
+        let prototypes = self.prototypes();
+        if prototypes.starts_with('#') || prototypes.starts_with("typedef") || prototypes.contains('{') {
             return Vec::new();
         }
-        self.source.split(';').filter_map(|text| text.split_once('(')).map(|(head, _)| last_identifier(head)).collect()
+        prototypes.split(';').filter_map(|text| text.split_once('(')).map(|(head, _)| last_identifier(head)).collect()
+    }
+
+    /// Returns the source text without `extern`, and without the body of an inline function.
+    pub(crate) fn prototypes(&self) -> String {
+        match self.source.split_once("\n{") {
+            Some((head, _)) if head.starts_with("static") => format!("{head};\n"),
+            _ => self.source.replace("extern ", ""),
+        }
+    }
+
+    /// Returns the members of a table of methods, such as `cib_api_operations_t`. Empty for other declarations.
+    pub(crate) fn methods(&self) -> Vec<Declaration> {
+        if !self.source.lines().next().is_some_and(|head| head.ends_with("_operations_s {")) {
+            return Vec::new();
+        }
+
+        // Within a structure, a comment needs no empty line before it.
+        let members = self.source.lines().filter_map(|line| line.strip_prefix('\t'));
+        let apart =
+            members.map(|line| if line.starts_with("/*") { format!("\n{line}\n") } else { format!("{line}\n") });
+        parse_declarations(&(apart.collect::<String>() + "\n"))
     }
 
     /// Returns the names of the types or macros that this declares.
@@ -58,11 +79,31 @@ fn last_identifier(text: &str) -> String {
     text.trim_end().rsplit(name).next().unwrap_or_default().to_owned()
 }
 
-/// Returns the declarations of `include/FOLDER/NAME`.
-pub(crate) fn of_header_in(folder: &str, name: &str) -> Result<Vec<Declaration>> {
-    let path = layout::root().join("include").join(folder).join(name);
-    let text = fs::read_to_string(&path).map_err(|error| format!("{}: {error}", path.display()))?;
-    Ok(parse_declarations(&text))
+/// What some headers have.
+#[derive(Debug, Default)]
+pub(crate) struct Headers {
+    /// The lines of the comments at their beginnings.
+    pub(crate) introduction: Vec<String>,
+    pub(crate) declarations: Vec<Declaration>,
+}
+
+impl Headers {
+    /// Reads headers in a directory.
+    pub(crate) fn read(directory: &Path, names: &[impl AsRef<Path>]) -> Result<Headers> {
+        let mut headers = Headers::default();
+        for path in names.iter().map(|name| directory.join(name)) {
+            let text = fs::read_to_string(&path).map_err(|error| format!("{}: {error}", path.display()))?;
+            headers
+                .introduction
+                .extend(text.lines().take_while(|line| !line.starts_with('#')).map(strip_comment_marks));
+            headers.declarations.extend(parse_declarations(&text));
+        }
+        Ok(headers)
+    }
+}
+
+fn strip_comment_marks(line: &str) -> String {
+    line.trim().trim_start_matches(['/', '*', ' ']).trim_end_matches("*/").trim().to_owned()
 }
 
 /// Returns whether a line declares nothing: conditions, includes, and the braces for C++ around everything.
@@ -82,9 +123,7 @@ fn parse_declarations(text: &str) -> Vec<Declaration> {
         }
         if in_comment || (current.source.is_empty() && line.starts_with("/*")) {
             in_comment = !line.contains("*/");
-            current
-                .comment
-                .push(line.trim().trim_start_matches(['/', '*', ' ']).trim_end_matches("*/").trim().to_owned());
+            current.comment.push(strip_comment_marks(line));
         } else if line.is_empty() && depth == 0 {
             // A comment on its own belongs to the file.
             let done = std::mem::take(&mut current);

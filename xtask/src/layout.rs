@@ -163,6 +163,18 @@ pub struct Layout {
     has_own_libdir: bool,
 }
 
+/// Returns where a system keeps its libraries below the prefix `usr`: as Debian, as Red Hat and SUSE, or else in `lib`.
+fn library_directory(usr: &Path) -> String {
+    let multiarch = format!("lib/{}-linux-gnu", std::env::consts::ARCH);
+    if usr.join(&multiarch).is_dir() {
+        multiarch
+    } else if usr.join("lib64").symlink_metadata().is_ok_and(|found| found.is_dir()) {
+        "lib64".to_owned()
+    } else {
+        "lib".to_owned()
+    }
+}
+
 /// Returns the value of an option, or the result of `otherwise` if the option is empty.
 fn given_or(given: &str, otherwise: impl FnOnce() -> String) -> String {
     if given.is_empty() { otherwise() } else { given.to_owned() }
@@ -177,6 +189,12 @@ impl Layout {
     #[must_use]
     pub fn with_prefix(self, prefix: &str) -> Layout {
         Layout { prefix: prefix.to_owned(), ..self }
+    }
+    /// Returns the layout with `/usr/local` as its default prefix, where it replaces none of the system's files.
+    #[must_use]
+    pub fn local_by_default(self) -> Layout {
+        let prefix = given_or(&self.prefix, || SEARCHED_FIRST.to_owned());
+        Layout { prefix, ..self }
     }
     /// Returns the layout with the libraries beside Debian's, in a folder of their own.
     pub(crate) fn with_own_libdir(self) -> Layout {
@@ -194,9 +212,9 @@ impl Layout {
     pub(crate) fn is_searched_first(&self) -> bool {
         self.prefix().trim_end_matches('/') == SEARCHED_FIRST
     }
-    /// Returns the folder with `pkgconfig`, which is Debian's multiarch folder by default.
+    /// Returns the folder with `pkgconfig`. By default it has the same name as the system's, such as Debian's multiarch folder.
     fn multiarch(&self) -> String {
-        self.below_prefix(&self.libdir, &format!("lib/{}-linux-gnu", std::env::consts::ARCH))
+        self.below_prefix(&self.libdir, &library_directory(Path::new("/usr")))
     }
     /// Returns the libraries' folder. By default it is not one that the loader searches before Debian's.
     pub fn libdir(&self) -> String {
@@ -217,7 +235,7 @@ impl Layout {
         if *generation == OLDER { self } else { Layout { unitdir: "/usr/lib/systemd/system".to_owned(), ..self } }
     }
     /// Returns the folder of the `.pc` files. It stays in the multiarch folder even if the libraries have their own.
-    pub(crate) fn pkgconfigdir(&self) -> String {
+    pub fn pkgconfigdir(&self) -> String {
         format!("{}/pkgconfig", self.multiarch())
     }
     /// Returns `--sbindir`, by default `PREFIX/sbin`.
@@ -365,14 +383,30 @@ impl Generation {
 
 #[cfg(test)]
 mod tests {
-    use super::Layout;
+    use super::{Layout, library_directory};
+    use std::{fs, os::unix::fs::symlink, path::Path};
+
+    #[test]
+    fn the_libraries_directory_is_named_as_the_systems() {
+        let usr = tempfile::tempdir().unwrap();
+        symlink(".", usr.path().join("lib64")).unwrap();
+        assert_eq!(library_directory(usr.path()), "lib");
+
+        fs::remove_file(usr.path().join("lib64")).unwrap();
+        fs::create_dir(usr.path().join("lib64")).unwrap();
+        assert_eq!(library_directory(usr.path()), "lib64");
+
+        let multiarch = format!("lib/{}-linux-gnu", std::env::consts::ARCH);
+        fs::create_dir_all(usr.path().join(&multiarch)).unwrap();
+        assert_eq!(library_directory(usr.path()), multiarch);
+    }
 
     #[test]
     fn only_the_prefix_that_the_system_searches_first_has_names_of_its_own() {
         let places = |layout: Layout| (layout.libdir(), layout.pkgconfigdir(), layout.unit());
         let of = |libdir: &str, pkgconfigdir: &str, unit: &str| {
-            let folder = format!("{}-linux-gnu", std::env::consts::ARCH);
-            (libdir.replace('@', &folder), pkgconfigdir.replace('@', &folder), unit.to_owned())
+            let folder = library_directory(Path::new("/usr"));
+            (libdir.replace("lib/@", &folder), pkgconfigdir.replace("lib/@", &folder), unit.to_owned())
         };
         assert_eq!(
             places(Layout::default()),

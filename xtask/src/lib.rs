@@ -34,6 +34,7 @@ pub mod fuzz;
 pub mod generation;
 pub mod install;
 pub mod layout;
+pub mod libraries;
 mod manual;
 pub mod members;
 pub mod packages;

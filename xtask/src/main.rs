@@ -1,11 +1,15 @@
 //! The tasks of `make`.
 #![forbid(unsafe_code)]
 
-use clap::Parser;
+use clap::{Args, Parser};
 use std::process::ExitCode;
 use xtask::{
-    audit, deb, debian_13, format, fuzz, install, layout::Layout, packages, println, sanitize, settings, stage, suites,
-    tarball,
+    Result, audit, build, deb, debian_13, format, fuzz,
+    generation::{self, Generation},
+    install,
+    layout::Layout,
+    libraries::{Request, Selection},
+    packages, println, sanitize, settings, stage, suites, tarball,
 };
 
 /// Builds, installs and packages Systole, and starts its test suites
@@ -17,6 +21,12 @@ enum Task {
     Install(Layout),
     /// Removes the installed files.
     Uninstall(Layout),
+    /// Builds only C libraries, for release.
+    Libs(Request),
+    /// Builds and installs only C libraries, with their headers, pkg-config files and manual pages.
+    InstallLibs(Placed),
+    /// Removes what install-libs has installed.
+    UninstallLibs(Placed),
     /// Builds Debian packages in the target folder.
     Deb {
         /// Sign the apt repositories with this GnuPG key.
@@ -49,11 +59,36 @@ enum Task {
     },
 }
 
+/// Some libraries, and where they are installed.
+#[derive(Args)]
+struct Placed {
+    #[command(flatten)]
+    request: Request,
+    #[command(flatten)]
+    layout: Layout,
+}
+
 fn main() -> ExitCode {
-    xtask::exit_code(match Task::parse() {
+    xtask::exit_code(perform(Task::parse()))
+}
+
+fn perform(task: Task) -> Result<()> {
+    generation::check_setting()?;
+    let select = |request| Selection::of(&request, Generation::of_system());
+
+    match task {
         Task::Build => stage::build_and_stage().map(|stage| println!("staged in {}", stage.root.display())),
         Task::Install(layout) => install::install(&layout),
         Task::Uninstall(layout) => install::uninstall(&layout),
+        Task::Libs(request) => {
+            build::build_selection(&select(request)?).map(|built| println!("built in {}", built.display()))
+        }
+        Task::InstallLibs(Placed { request, layout }) => {
+            install::libraries::install(&layout.local_by_default(), &select(request)?)
+        }
+        Task::UninstallLibs(Placed { request, layout }) => {
+            install::libraries::uninstall(&layout.local_by_default(), &select(request)?)
+        }
         Task::Deb { key } => deb::deb(&key),
         Task::Tarball => tarball::tarball(),
         Task::Copyright => deb::print_copyright(),
@@ -65,5 +100,5 @@ fn main() -> ExitCode {
         Task::Msrv => audit::msrv(&settings::text("MINIMUM_RUST")),
         Task::Sanitize => sanitize::sanitize(),
         Task::Fuzz { keep } => fuzz::fuzz(keep),
-    })
+    }
 }

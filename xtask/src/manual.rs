@@ -1,62 +1,109 @@
 //! Generates the manual pages of the C functions from the comments in the public headers.
 //!
-//! A page is named after the first of the functions that share a comment. The comment's first sentence is the page's title.
-//! Lines `CS_ERR_...: text` at its end are the errors; `name` in backquotes is an argument.
+//! Functions that share a comment get the same page under each of their names. The comment's first sentence is the page's title.
+//! Lines `CS_ERR_...: text` at its end are the errors; `name` in backquotes is an argument. A table of methods gets one page.
 
 use crate::{
     Result,
-    declarations::{self, Declaration},
+    declarations::{Declaration, Headers},
+    generation::Generation,
+    layout::root,
+    libraries::{self, COROSYNC, Library, PACEMAKER},
 };
+use std::path::PathBuf;
 
-/// A header, its library, and the overview that the pages of its functions refer to.
-const HEADERS: [(&str, &str, &str); 7] = [
-    ("cpg", "cpg", "cpg_overview(3)"),
-    ("cfg", "cfg", "corosync_overview(7)"),
-    ("cmap", "cmap", "cmap_overview(3)"),
-    ("quorum", "quorum", "quorum_overview(3)"),
-    ("votequorum", "votequorum", "votequorum_overview(3)"),
-    ("sam", "sam", "sam_overview(3)"),
-    ("corotypes", "corosync_common", "corosync_overview(7)"),
-];
+/// The first words of the paragraph with which a header begins to say who owns pointers. Each of its pages repeats it.
+const POINTER_RULE: &str = "Unless a comment says otherwise";
 
-/// A page: its file name and its text.
-pub(crate) type Page = (String, String);
+/// A generated page of section 3.
+pub(crate) struct Page {
+    /// The name of its library, without `lib`.
+    pub(crate) library: &'static str,
+    pub(crate) name: String,
+    pub(crate) text: String,
+}
 
-/// The services of AIS. `Ckpt` has the header `saCkpt.h` and the library `SaCkpt`.
-const AIS_SERVICES: [&str; 7] = ["Amf", "Ckpt", "Clm", "Evt", "Lck", "Msg", "Tmr"];
+/// Returns the file in `man` that introduces a library, if there is one.
+pub(crate) fn overview(library: &str) -> Option<&'static str> {
+    Some(match library {
+        "cfg" => "cfg_overview.3",
+        "cib" => "cib_overview.3",
+        "cmap" => "cmap_overview.3",
+        "corosync_common" => "corosync_overview.7",
+        "cpg" => "cpg_overview.3",
+        "crmservice" => "services_overview.3",
+        "hbclient" => "ll_cluster_new.3",
+        "lrmd" => "lrmd_overview.3",
+        "quorum" => "quorum_overview.3",
+        "sam" => "sam_overview.3",
+        "stonithd" => "stonith_overview.3",
+        "votequorum" => "votequorum_overview.3",
+        _ if library.starts_with("Sa") => "ais_overview.3",
+        _ => return None,
+    })
+}
 
-/// Headers with the same conventions.
-struct Family {
-    /// Their folder in `include`.
-    folder: &'static str,
-    /// The header with the types that all of them use.
-    common: &'static str,
+/// The headers from which a library's pages are made.
+struct Sources {
+    directory: PathBuf,
+    /// Programs include the first one.
+    own: Vec<String>,
+    /// The headers with the types that the whole family uses.
+    common: &'static [&'static str],
     /// The result of a successful call.
     success: &'static str,
 }
 
-const COROSYNC: Family = Family { folder: "corosync", common: "corotypes.h", success: "CS_OK" };
-const AIS: Family = Family { folder: "openais", common: "saAis.h", success: "SA_AIS_OK" };
+impl Sources {
+    /// Returns a library's headers, or `None` if it has no generated pages.
+    fn of(library: &Library, generation: &Generation) -> Option<Sources> {
+        let single = |header: String, common, success| Sources {
+            directory: root().join("include"),
+            own: vec![header],
+            common,
+            success,
+        };
+        if library.family == COROSYNC {
+            let header = library.name.replace("corosync_common", "corotypes");
+            return Some(single(format!("corosync/{header}.h"), &["corosync/corotypes.h"], "CS_OK"));
+        }
+        if library.family != PACEMAKER {
+            let service = library.name.strip_prefix("Sa")?;
+            return Some(single(format!("openais/sa{service}.h"), &["openais/saAis.h"], "SA_AIS_OK"));
+        }
 
-impl Family {
-    /// Returns the pages of one header's functions.
-    fn pages(&self, header: &str, library: &str, overview: &str) -> Result<Vec<Page>> {
-        let common = declarations::of_header_in(self.folder, self.common)?;
-        let own = declarations::of_header_in(self.folder, &format!("{header}.h"))?;
-        let writer = Writer { family: self, header, library, overview, own: &own, common: &common };
-        let functions = own.iter().filter(|declaration| !declaration.functions().is_empty());
-        Ok(functions.map(|declaration| writer.format_page(declaration)).collect())
+        let names: &[&str] = match library.name {
+            "cib" => &["cib", "cib/cib_types", "cib/util", "cib/util_compat"],
+            "crmservice" => &["services", "services_compat"],
+            "lrmd" => &["lrmd", "lrmd_events"],
+            "stonithd" => &["stonith-ng"],
+            _ => return None,
+        };
+        // Some of these belong to one generation.
+        let directory = generation.headers();
+        let own = names.iter().map(|name| format!("crm/{name}.h")).filter(|name| directory.join(name).exists());
+        Some(Sources { own: own.collect(), directory, common: &[], success: "pcmk_ok" })
     }
 }
 
-/// Returns the pages of all functions.
-pub(crate) fn pages() -> Result<Vec<Page>> {
+/// Returns the pages of all functions and tables of methods, with one generation of Pacemaker's.
+pub(crate) fn pages(generation: &Generation) -> Result<Vec<Page>> {
     let mut pages = Vec::new();
-    for (header, library, overview) in HEADERS {
-        pages.extend(COROSYNC.pages(header, library, overview)?);
-    }
-    for service in AIS_SERVICES {
-        pages.extend(AIS.pages(&format!("sa{service}"), &format!("Sa{service}"), "ais_overview(3)")?);
+    for library in &libraries::all(generation) {
+        let Some(sources) = &Sources::of(library, generation) else { continue };
+        let Headers { introduction, declarations } = Headers::read(&sources.directory, &sources.own)?;
+        let common = Headers::read(&sources.directory, sources.common)?.declarations;
+        let pointer_rule = CommentParts::parse(&introduction).paragraphs;
+        let pointer_rule = pointer_rule.iter().find(|text| text.starts_with(POINTER_RULE));
+
+        let writer = Writer { library, sources, pointer_rule, own: &declarations, common: &common };
+        for declaration in &declarations {
+            let names = if declaration.methods().is_empty() { declaration.functions() } else { declaration.names() };
+            for name in &names {
+                let text = writer.format_page(declaration, name, &names);
+                pages.push(Page { library: library.name, name: name.clone(), text });
+            }
+        }
     }
     Ok(pages)
 }
@@ -112,27 +159,23 @@ fn to_sentence(text: &str) -> String {
     first + letters.as_str() + if text.ends_with('.') { "" } else { "." }
 }
 
-/// A formatter for the pages of one header. `own` has that header's declarations, `common` those that its family shares.
+/// A formatter for the pages of one library. `own` has its declarations, `common` those that its family shares.
 struct Writer<'a> {
-    family: &'a Family,
-    header: &'a str,
-    library: &'a str,
-    overview: &'a str,
+    library: &'a Library,
+    sources: &'a Sources,
+    pointer_rule: Option<&'a String>,
     own: &'a [Declaration],
     common: &'a [Declaration],
 }
 
 impl Writer<'_> {
-    /// Returns the file name and roff text of the page for the functions of one declaration.
-    fn format_page(&self, declaration: &Declaration) -> Page {
-        let names = declaration.functions();
-        let name = names.first().cloned().unwrap_or_default();
+    /// Returns the roff text of the page for `name`, which is one of the `names` of a declaration.
+    fn format_page(&self, declaration: &Declaration, name: &str, names: &[String]) -> String {
+        let header = &self.sources.own[0];
         let parts = CommentParts::parse(&declaration.comment);
         let mut text = format!(
-            ".\\\" SPDX-License-Identifier: LGPL-2.1-or-later\n.\\\" Made from {}/{}.h.\n.TH {} 3 \"\" \"Systole\" \
+            ".\\\" SPDX-License-Identifier: LGPL-2.1-or-later\n.\\\" Made from {header}.\n.TH {} 3 \"\" \"Systole\" \
              \"Programming\"\n",
-            self.family.folder,
-            self.header,
             name.to_uppercase()
         );
         let mut title = parts.title.chars();
@@ -142,14 +185,29 @@ impl Writer<'_> {
             "NAME",
             &format!("{} \\- {}\n", names.join(", "), escape_roff(&(small + title.as_str()))),
         );
-        let linked = format!("lib{0} (\\-l{0}, pkg\\-config lib{0})\n", self.library);
-        append_section(&mut text, "LIBRARY", &linked);
-        let included = format!(".nf\n.B #include <{}/{}.h>\n.PP\n", self.family.folder, self.header);
-        let source = declaration.source.replace("extern ", "");
-        let lines: Vec<String> = source.lines().map(|line| format!(".B \"{}\"\n", escape_c_line(line))).collect();
-        append_section(&mut text, "SYNOPSIS", &format!("{included}{}.fi\n", lines.concat()));
-        let paragraphs: Vec<String> = parts.paragraphs.iter().map(|text| self.format_prose(text)).collect();
-        append_section(&mut text, "DESCRIPTION", &paragraphs.join(".PP\n"));
+        let Library { name: library, module, .. } = self.library;
+        append_section(
+            &mut text,
+            "LIBRARY",
+            &escape_roff(&format!("lib{library} (-l{library}, pkg-config {module})\n")),
+        );
+
+        let methods = declaration.methods();
+        let prototypes = if methods.is_empty() { format!(".PP\n{}", bold_lines(declaration)) } else { String::new() };
+        append_section(
+            &mut text,
+            "SYNOPSIS",
+            &format!(".nf\n.B #include <{}>\n{prototypes}.fi\n", escape_roff(header)),
+        );
+        append_section(&mut text, "DESCRIPTION", &self.format_paragraphs(&parts));
+        if !methods.is_empty() {
+            append_section(&mut text, "METHODS", &self.format_methods(&methods));
+        }
+        if let Some(rule) = self.pointer_rule {
+            let rule = rule.replace("a comment", "this page");
+            append_section(&mut text, "POINTERS", &self.format_prose(&rule));
+        }
+
         let types = self.format_types(declaration);
         if !types.is_empty() {
             append_section(&mut text, "TYPES AND CONSTANTS", &types);
@@ -157,13 +215,27 @@ impl Writer<'_> {
         if !parts.errors.is_empty() {
             append_section(&mut text, "RETURN VALUE", &self.format_errors(&parts.errors));
         }
-        append_section(&mut text, "SEE ALSO", &self.see_also(declaration, &names));
-        (format!("{name}.3"), text)
+        append_section(&mut text, "SEE ALSO", &self.see_also(declaration, names));
+        text
+    }
+
+    fn format_paragraphs(&self, parts: &CommentParts) -> String {
+        let paragraphs: Vec<String> = parts.paragraphs.iter().map(|text| self.format_prose(text)).collect();
+        paragraphs.join(".PP\n")
+    }
+
+    /// Returns each method's prototype with its comment.
+    fn format_methods(&self, methods: &[Declaration]) -> String {
+        let format = |method: &Declaration| {
+            let comment = self.format_prose(method.comment.join(" ").trim());
+            format!(".nf\n{}.fi\n.RS 4\n{comment}.RE\n", bold_lines(method))
+        };
+        methods.iter().map(format).collect::<Vec<_>>().join(".PP\n")
     }
 
     /// Returns the body of the section RETURN VALUE for pairs of error name and reason.
     fn format_errors(&self, errors: &[(String, String)]) -> String {
-        let mut text = format!(".B {}\non success, else an error, such as:\n", self.family.success);
+        let mut text = format!(".B {}\non success, else an error, such as:\n", self.sources.success);
         for (name, reason) in errors {
             text.push_str(&format!(".TP\n.B {name}\n{}", self.format_prose(reason)));
         }
@@ -178,7 +250,7 @@ impl Writer<'_> {
     }
 
     /// Returns roff text with the types and constants that a declaration or its comment mentions, directly or through
-    /// other types. Leaves out the error type and typedefs of `uint64_t`, such as handles.
+    /// other types. Leaves out the error type, typedefs of `uint64_t` such as handles, and the tables of methods.
     fn format_types(&self, declaration: &Declaration) -> String {
         let known: Vec<&Declaration> = self.own.iter().chain(self.common).collect();
         let mut chosen = vec![false; known.len()];
@@ -188,6 +260,7 @@ impl Writer<'_> {
             for (one, chosen) in known.iter().zip(&mut chosen).filter(|(_, chosen)| !**chosen) {
                 let names = one.names();
                 let everywhere = one.source.starts_with("typedef uint64_t")
+                    || !one.methods().is_empty()
                     || names.iter().any(|name| name == "cs_error_t" || name == "SaAisErrorT");
                 if !everywhere && names.iter().any(|name| words.contains(&name.as_str())) {
                     *chosen = true;
@@ -207,7 +280,8 @@ impl Writer<'_> {
 
     /// Returns references to the functions that the comment names, and to the overview.
     fn see_also(&self, declaration: &Declaration, names: &[String]) -> String {
-        let comment = declaration.comment.join(" ");
+        // The comments of methods are in the source.
+        let comment = format!("{} {}", declaration.comment.join(" "), declaration.source);
         let mut found: Vec<String> = Vec::new();
         for other in self.own.iter().map(Declaration::functions).filter(|other| !other.is_empty()) {
             let named = other.iter().any(|name| comment.contains(&format!("{name}()")) && !names.contains(name));
@@ -215,9 +289,18 @@ impl Writer<'_> {
                 found.push(format!(".BR {page} (3)"));
             }
         }
-        found.push(format!(".BR {}", self.overview.replace('(', " (")));
+        let tables = self.own.iter().filter(|other| *other != declaration && !other.methods().is_empty());
+        found.extend(tables.flat_map(Declaration::names).map(|table| format!(".BR {table} (3)")));
+        if let Some((page, section)) = overview(self.library.name).and_then(|file| file.split_once('.')) {
+            found.push(format!(".BR {page} ({section})"));
+        }
         found.join(",\n") + "\n"
     }
+}
+
+/// Returns a declaration's prototypes as bold lines of roff.
+fn bold_lines(declaration: &Declaration) -> String {
+    declaration.prototypes().lines().map(|line| format!(".B \"{}\"\n", escape_c_line(line))).collect()
 }
 
 /// Appends a roff heading (`.SH`) and the body, which must be roff already.
@@ -262,6 +345,31 @@ fn escape_request(line: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::generation::{NEWER, OLDER};
+
+    #[test]
+    fn each_function_and_method_of_both_generations_has_a_page_with_its_comment() {
+        for generation in [&OLDER, &NEWER] {
+            let pages = pages(generation).unwrap();
+            let text = |name: &str| &pages.iter().find(|page| page.name == name).expect(name).text;
+
+            assert!(text("read_attr_delegate").contains("a success frees it before it stores the new string"));
+            assert!(text("stonith_api_time").contains("pkg\\-config pacemaker\\-fencing"));
+            assert!(text("lrmd_free_event").contains(".SH POINTERS"));
+            assert!(text("corosync_cfg_kill_node").contains(".SH POINTERS"));
+            assert_eq!(text("lrmd_new_rsc_info").lines().last(), Some(".BR lrmd_overview (3)"));
+            assert!(text("lrmd_free_rsc_info").contains("lrmd_new_rsc_info, lrmd_copy_rsc_info"));
+            assert!(!text("stonith_api_kick_helper").contains("dlsym"));
+            assert!(text("lrmd_api_operations_t").contains("(*exec)"));
+
+            for Page { name, text, .. } in &pages {
+                assert!(!name.is_empty(), "{text}");
+                assert!(!text.contains(".SH DESCRIPTION\n.SH"), "{name} has no comment");
+                assert!(!text.contains(".RS 4\n.RE"), "a method of {name} has no comment");
+                assert_eq!(pages.iter().filter(|page| page.name == *name).count(), 1, "{name}");
+            }
+        }
+    }
 
     #[test]
     fn comments_are_split_into_title_paragraphs_and_errors() {

@@ -173,7 +173,7 @@ pub fn apt_install(packages: &[&str]) -> Result<Command> {
 
 /// Lists the missing packages, and installs them with [`apt_install`]. Without root, returns an error that names them.
 /// Without apt, only prints a note.
-fn ensure_installed(requirements: &[Requirement]) -> Result<()> {
+pub(crate) fn ensure_installed(requirements: &[Requirement]) -> Result<()> {
     let packages = missing_packages(requirements);
     if packages.is_empty() {
         return Ok(());

@@ -19,8 +19,13 @@ impl ProgramPage {
         pages.find(|page| page.source().is_file()).ok_or_else(|| format!("{program} has no manual page in man/"))
     }
 
+    /// Returns the name of the page's file, such as `corosync.8`.
+    pub(crate) fn file_name(&self) -> String {
+        format!("{}.{}", self.program, self.section)
+    }
+
     fn source(&self) -> PathBuf {
-        layout::root().join(format!("man/{}.{}", self.program, self.section))
+        layout::root().join("man").join(self.file_name())
     }
 
     /// Returns the page's text.

@@ -3,8 +3,34 @@
 #[path = "../../src/sys/prerequisites/packages.rs"]
 mod for_build;
 
-use for_build::require;
-pub(crate) use for_build::{APT, BUILD, Requirement, missing_packages};
+pub(crate) use for_build::{ALREADY_CHECKED, APT, BUILD, Requirement, missing_packages};
+use for_build::{CLANG, COMPILER, DBUS, GLIB, GNUTLS, KNET, LINKER, LZMA, PKG_CONFIG, QB, XML, XSLT, ZSTD, require};
+
+/// The crates that need a part of [`BUILD`], by the beginning of their names.
+const OF_CRATES: [(&str, &[Requirement]); 10] = [
+    ("capi-ccmclient", &[GLIB]),
+    // Each library of Corosync or Pacemaker comes with one of these two.
+    ("capi-corosync_common", &[QB]),
+    ("capi-crmcommon", &[QB]),
+    ("glib-sys", &[GLIB]),
+    ("libdbus-sys", &[DBUS]),
+    ("liblzma-sys", &[LZMA]),
+    ("sys-knet", &[CLANG, KNET]),
+    ("sys-tls", &[CLANG, GNUTLS]),
+    ("sys-xml", &[CLANG, XML, XSLT]),
+    ("zstd-sys", &[ZSTD]),
+];
+
+/// Returns the part of [`BUILD`] that some crates need.
+pub(crate) fn of_crates(crates: &[&str]) -> Vec<Requirement> {
+    let mut needed = vec![LINKER, COMPILER, PKG_CONFIG];
+    for (beginning, requirements) in OF_CRATES {
+        if crates.iter().any(|name| name.starts_with(beginning)) {
+            needed.extend(requirements);
+        }
+    }
+    needed
+}
 
 /// What building Debian packages needs.
 pub(crate) const DEB: [Requirement; 3] =

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * liblrmd: a client of the executor, pacemaker's daemon that runs resource agents.
+ * liblrmd: a client of the executor, pacemaker's daemon that runs resource agents. See lrmd_overview(3).
  *
- * lrmd_api_new() creates a client of the local executor, lrmd_remote_api_new() one of a remote node's. All other functions are in
- * its `cmds`. Unless stated otherwise, they return 0 (`pcmk_ok`) or a negative number: a negative errno or a code of pacemaker's.
- * Events report the results of actions to the callback of set_callback(), from GLib's main loop or lrmd_dispatch(). Only one
- * thread at a time may use the library.
+ * Unless a comment says otherwise, the caller keeps what it passes, and the library needs it only during the call. The event that
+ * a callback gets belongs to the library, which frees it when the callback returns; lrmd_copy_event() keeps it.
  */
 #ifndef PACEMAKER_CRM_LRMD_H_DEFINED
 #define PACEMAKER_CRM_LRMD_H_DEFINED
@@ -24,7 +22,7 @@ extern "C" {
 /* A client. */
 typedef struct lrmd_s lrmd_t;
 
-/* A list of names and values. Functions that accept one free it. */
+/* A list of names and values. Methods that accept one free it, even if they fail. */
 typedef struct lrmd_key_value_s {
 	char *key;
 	char *value;
@@ -73,7 +71,8 @@ typedef struct lrmd_key_value_s {
 lrmd_t *lrmd_api_new(void);
 
 /*
- * Creates a client of a remote node's executor, over TLS: the node's name, its address, and its port (0 stands for the default).
+ * Creates a client of a remote node's executor, over TLS. The arguments are the node's name, its address, and its port (0 stands
+ * for the default). Free it with lrmd_api_delete().
  */
 lrmd_t *lrmd_remote_api_new(const char *nodename, const char *server, int port);
 
@@ -81,15 +80,18 @@ lrmd_t *lrmd_remote_api_new(const char *nodename, const char *server, int port);
 bool lrmd_dispatch(lrmd_t *lrmd);
 
 /*
- * Waits for an event, for callers without a main loop. `timeout` is in milliseconds; 0 returns immediately, and a negative one
- * waits forever. Returns 1 if an event is waiting, 0 if not, or a negative error.
+ * Checks for an event, for callers without a main loop. It never waits, and ignores `timeout`. Returns a positive number if an
+ * event is waiting, 0 if not, or a negative error.
  */
 int lrmd_poll(lrmd_t *lrmd, int timeout);
 
 /* Disconnects a client and frees it. Does nothing for null. */
 void lrmd_api_delete(lrmd_t *lrmd);
 
-/* Adds copies of a name and a value to a list, which may be null. Returns the list. */
+/*
+ * Adds copies of a name and a value to a list, which may be null. Returns the list. Pass it to one method, which frees it, or free
+ * it with lrmd_key_value_freeall().
+ */
 lrmd_key_value_t *lrmd_key_value_add(lrmd_key_value_t *kvp, const char *key, const char *value);
 
 /* Options of a request. */
@@ -119,7 +121,10 @@ typedef struct lrmd_op_info_s {
 	char *timeout_ms_s;
 } lrmd_op_info_t;
 
-/* Create, copy and free descriptions of resources. */
+/*
+ * Create, copy and free descriptions of resources. A description has its own copies of the strings, and the caller frees it with
+ * lrmd_free_rsc_info().
+ */
 lrmd_rsc_info_t *lrmd_new_rsc_info(const char *rsc_id, const char *standard, const char *provider, const char *type);
 lrmd_rsc_info_t *lrmd_copy_rsc_info(lrmd_rsc_info_t *rsc_info);
 void lrmd_free_rsc_info(lrmd_rsc_info_t *rsc_info);
@@ -140,11 +145,11 @@ typedef struct lrmd_list_s {
 void lrmd_list_freeall(lrmd_list_t *head);
 void lrmd_key_value_freeall(lrmd_key_value_t *head);
 
-/* The functions of a client. */
+/* The methods of a client of the executor. */
 typedef struct lrmd_api_operations_s {
 	/*
-	 * Connects and waits for the result. If `fd` is not null, it receives a descriptor that the caller polls before it calls
-	 * lrmd_dispatch(). Otherwise, GLib's main loop handles events.
+	 * Connects and waits for the result. If `fd` is null, GLib's main loop handles events. Otherwise it receives a descriptor
+	 * that the caller polls before it calls lrmd_dispatch(). The library owns that descriptor: do not read or close it.
 	 */
 	int (*connect)(lrmd_t *lrmd, const char *client_name, int *fd);
 
@@ -157,7 +162,7 @@ typedef struct lrmd_api_operations_s {
 	/* Checks whether an executor responds. An event reports the reply. */
 	int (*poke_connection)(lrmd_t *lrmd);
 
-	/* Disconnects. An event reports it. */
+	/* Disconnects. If the main loop handles events, the callback gets lrmd_event_disconnect. */
 	int (*disconnect)(lrmd_t *lrmd);
 
 	/* Registers a resource. Replaces an older resource with the same id. */
@@ -167,7 +172,11 @@ typedef struct lrmd_api_operations_s {
 	/* Returns the description of a resource, or null if it is unknown. Free it with lrmd_free_rsc_info(). */
 	lrmd_rsc_info_t *(*get_rsc_info)(lrmd_t *lrmd, const char *rsc_id, enum lrmd_call_options options);
 
-	/* Returns the recurring actions of a resource, or of all resources if `rsc_id` is null, as a list of `lrmd_op_info_t`. */
+	/*
+	 * Returns the recurring actions of a resource, or of all resources if `rsc_id` is null, as a list of `lrmd_op_info_t`.
+	 * Overwrites `*output` without freeing it. The caller frees each element with lrmd_free_op_info(), and the list with
+	 * g_list_free().
+	 */
 	int (*get_recurring_ops)(lrmd_t *lrmd, const char *rsc_id, int timeout_ms, enum lrmd_call_options options,
 				 GList **output);
 
@@ -190,17 +199,29 @@ typedef struct lrmd_api_operations_s {
 	/* Cancels a pending or recurring action. */
 	int (*cancel)(lrmd_t *lrmd, const char *rsc_id, const char *action, guint interval_ms);
 
-	/* Returns the meta-data of an agent on this host. The caller frees it with free(3). */
+	/*
+	 * Returns the meta-data of an agent on this host. A success overwrites `*output` without freeing it. The caller frees the
+	 * text with free(3).
+	 */
 	int (*get_metadata)(lrmd_t *lrmd, const char *standard, const char *provider, const char *agent, char **output,
 			    enum lrmd_call_options options);
 
-	/* Lists the agents on this host, for one or all standards and providers. Returns their number. */
+	/*
+	 * Appends the agents on this host to a list, for one or all standards and providers. Returns their number, or
+	 * -EPROTONOSUPPORT if there are none. `*agents` must be null or a list, which the caller frees with lrmd_list_freeall().
+	 */
 	int (*list_agents)(lrmd_t *lrmd, lrmd_list_t **agents, const char *standard, const char *provider);
 
-	/* Lists the providers of OCF agents on this host, or of agents with one name. Returns their number. */
+	/*
+	 * Appends the providers of OCF agents on this host, or of agents with one name, to a list. Returns their number.
+	 * `*providers` must be null or a list, which the caller frees with lrmd_list_freeall().
+	 */
 	int (*list_ocf_providers)(lrmd_t *lrmd, const char *agent, lrmd_list_t **providers);
 
-	/* Lists the standards that agents on this host can have. Returns their number. */
+	/*
+	 * Appends the standards that agents on this host can have to a list. Returns their number. `*standards` must be null or a
+	 * list, which the caller frees with lrmd_list_freeall().
+	 */
 	int (*list_standards)(lrmd_t *lrmd, lrmd_list_t **standards);
 
 	/* Runs an alert agent with the list as its environment. `timeout` is in milliseconds. Frees the list. */
@@ -217,7 +238,7 @@ struct lrmd_s {
 	void *lrmd_private;
 };
 
-/* Returns the name of an event's type. */
+/* Returns the name of an event's type. The string is static. */
 static inline const char *lrmd_event_type2str(enum lrmd_callback_event type)
 {
 	static const char *const names[] = { "register", "unregister", "exec_complete", "disconnect",

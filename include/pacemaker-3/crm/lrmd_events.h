@@ -62,13 +62,13 @@ typedef struct lrmd_event_data_s {
 	const char *exit_reason;
 } lrmd_event_data_t;
 
-/* Creates an event for a finished action. Null strings stay null. */
+/* Creates an event for a finished action, with copies of the strings. Null strings stay null. Free it with lrmd_free_event(). */
 lrmd_event_data_t *lrmd_new_event(const char *rsc_id, const char *task, guint interval_ms);
 
-/* Copies an event and its strings. */
+/* Copies an event with its strings and parameters. Free the copy with lrmd_free_event(). */
 lrmd_event_data_t *lrmd_copy_event(lrmd_event_data_t *event);
 
-/* Frees an event that one of the two functions above created. Does nothing for null. */
+/* Frees an event of lrmd_new_event() or lrmd_copy_event(), with its strings and parameters. Does nothing for null. */
 void lrmd_free_event(lrmd_event_data_t *event);
 
 #ifdef __cplusplus

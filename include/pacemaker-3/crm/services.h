@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * libcrmservice: runs resource agents, alert agents and other programs as actions, and lists the installed agents.
+ * libcrmservice: runs resource agents, alert agents and other programs as actions, and lists the installed agents. See
+ * services_overview(3).
  *
- * Several functions create an action. services_action_sync() runs it and waits for its end. services_action_async() runs it
- * beside GLib's main loop and calls a callback at its end. An action with an interval recurs until services_action_cancel(). Only
- * one action at a time runs on a resource. Only one thread at a time may use the library. Lists are GLib's and contain strings;
- * free them with g_list_free_full(list, free).
+ * Unless a comment says otherwise, the caller keeps what it passes, and the library needs it only during the call. A returned list
+ * is GLib's and contains strings; the caller frees it with g_list_free_full(list, free). An action owns all its fields except
+ * `cb_data`.
  */
 #ifndef PACEMAKER_CRM_SERVICES_H_DEFINED
 #define PACEMAKER_CRM_SERVICES_H_DEFINED
@@ -112,7 +112,13 @@ GList *resources_list_standards(void);
 /* Returns whether this host has the agent. */
 gboolean resources_agent_exists(const char *standard, const char *provider, const char *agent);
 
-/* Creates an action on a resource, which takes ownership of `params`. Returns NULL if it cannot be carried out. */
+/*
+ * Creates an action on a resource. Returns NULL if it cannot be carried out. The caller frees the action with
+ * services_action_free(), unless it runs it asynchronously.
+ *
+ * Even if it fails, the function takes ownership of `params`, which is NULL or a table that frees its own keys and values. For a
+ * class without parameters, it destroys the table at once.
+ */
 svc_action_t *resources_action_create(
 	const char *name,
 	const char *standard,
@@ -127,10 +133,13 @@ svc_action_t *resources_action_create(
 /* Runs a recurring action now, unless it is running. Returns FALSE if it does not exist. */
 gboolean services_action_kick(const char *name, const char *action, guint interval_ms);
 
-/* Returns the class of a service, "lsb" or "systemd", or NULL if the service does not exist. */
+/* Returns the class of a service, "lsb" or "systemd", or NULL if the service does not exist. The string is static. */
 const char *resources_find_service_class(const char *agent);
 
-/* Creates an action that runs a program. `args` are its arguments without its name, terminated by NULL. */
+/*
+ * Creates an action that runs a program. `args` are its arguments without its name, terminated by NULL. The caller frees the
+ * action with services_action_free(), unless it runs it asynchronously.
+ */
 svc_action_t *services_action_create_generic(const char *exec, const char *args[]);
 
 /* Stops reading an action's output and waiting for systemd's reply. */
@@ -142,27 +151,32 @@ void services_action_free(svc_action_t *op);
 /* Sets the user that an action runs as. Has an effect only if this process runs as root. Returns 0 or a negative errno. */
 int services_action_user(svc_action_t *op, const char *user);
 
-/* Runs an action and waits for its end. Returns TRUE if it succeeded. */
+/* Runs an action and waits for its end. Returns TRUE if it succeeded. The caller keeps the action. */
 gboolean services_action_sync(svc_action_t *op);
 
 /*
  * Runs an action beside the main loop. `action_callback` is called after each run, `action_fork_callback` when the process has
- * started. NULL keeps the callback that was set before. Returns TRUE if the library owns the action and frees it after its end,
- * or has already done so. Returns FALSE if a recurring action could not start; the callback has reported this, and the action is
- * retried after its interval.
+ * started. NULL keeps the callback that was set before. Returns FALSE if a recurring action could not start; the callback has
+ * reported this, and the action is retried after its interval.
+ *
+ * The library takes ownership of the action, and frees it after its last callback. That can be before this function returns, so
+ * use the action only inside the callbacks.
  */
 gboolean services_action_async_fork_notify(
 	svc_action_t *op,
 	void (*action_callback)(svc_action_t *),
 	void (*action_fork_callback)(svc_action_t *));
 
-/* Like services_action_async_fork_notify(), without the second callback. */
+/* Runs an action beside the main loop, and takes ownership of it. See services_action_async_fork_notify() for the details. */
 gboolean services_action_async(svc_action_t *op, void (*action_callback)(svc_action_t *));
 
-/* Cancels a recurring action, and reports this as its end. Returns FALSE if it does not exist. */
+/* Cancels a recurring action, and reports this as its end. Returns FALSE if it does not exist. The library frees the action. */
 gboolean services_action_cancel(const char *name, const char *action, guint interval_ms);
 
-/* Creates an action that runs an alert agent, and takes ownership of `params`. */
+/*
+ * Creates an action that runs an alert agent. Takes ownership of `params`, as resources_action_create() does. The caller keeps
+ * `cb_data`. The caller frees the action with services_action_free(), unless it runs it asynchronously.
+ */
 svc_action_t *services_alert_create(
 	const char *id,
 	const char *exec,
@@ -171,7 +185,9 @@ svc_action_t *services_alert_create(
 	int sequence,
 	void *cb_data);
 
-/* Runs an alert agent beside the main loop. Returns TRUE if the library owns the action. */
+/*
+ * Runs an alert agent beside the main loop. The library takes ownership of the action, as in services_action_async_fork_notify().
+ */
 gboolean services_alert_async(svc_action_t *action, void (*cb)(svc_action_t *op));
 
 /* Converts an agent's exit status to an OCF exit status. */

@@ -11,7 +11,7 @@
 extern "C" {
 #endif
 
-/* Describes an OCF exit status. Use crm_exit_str() instead. */
+/* Describes an OCF exit status. Use crm_exit_str() instead. The string is static. */
 static inline const char *services_ocf_exitcode_str(enum ocf_exitcode code)
 {
 	switch (code) {

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * libcib: a cluster's configuration and status (the CIB), in the cluster itself, in a file, or in a shadow copy.
+ * libcib: a cluster's configuration and status (the CIB), in the cluster itself, in a file, or in a shadow copy. See
+ * cib_overview(3).
  *
- * cib_new() and similar functions create a connection, its `cmds->signon()` connects it, and cib_delete() frees it. Functions
- * return 0 or more, or a negative errno or pcmk_err_ number. Only one thread at a time may use the library. XML nodes belong to
- * libxml2, other types to GLib and libcrmcommon (crm/common/).
+ * Unless a comment says otherwise, the caller keeps what it passes, and the library needs it only during the call. The XML and
+ * strings that a callback gets belong to the library, which frees them when the callback returns. XML that the library hands over
+ * is freed with free_xml().
  */
 #ifndef PACEMAKER_CRM_CIB_H_DEFINED
 #define PACEMAKER_CRM_CIB_H_DEFINED
@@ -29,19 +30,22 @@ extern "C" {
 #define CIB_LIBRARY "libcib.so.27"
 
 /*
- * Creates a connection to the CIB that the environment selects: the shadow copy CIB_shadow, else the file CIB_file, else the
- * manager at CIB_server and CIB_port, else the local manager. For a remote manager, CIB_user and CIB_passwd are the login data.
- * That connection is encrypted unless CIB_encrypted disables it.
+ * Creates a connection to the CIB that the environment selects. That is the shadow copy CIB_shadow, else the file CIB_file, else
+ * the manager at CIB_server and CIB_port, else the local manager. For a remote manager, CIB_user and CIB_passwd are the login
+ * data. That connection is encrypted unless CIB_encrypted disables it. The caller frees the connection with cib_delete().
  */
 cib_t *cib_new(void);
 
-/* Creates a connection to the local manager. */
+/* Creates a connection to the local manager. The caller frees the connection with cib_delete(). */
 cib_t *cib_native_new(void);
 
-/* Creates a connection to a file. NULL stands for the file in CIB_file. */
+/* Creates a connection to a file. NULL stands for the file in CIB_file. The caller frees the connection with cib_delete(). */
 cib_t *cib_file_new(const char *filename);
 
-/* Creates a connection to another host's manager, at its remote-tls-port if `encrypted`, else at its remote-clear-port. */
+/*
+ * Creates a connection to another host's manager, at its remote-tls-port if `encrypted`, else at its remote-clear-port. The caller
+ * frees the connection with cib_delete().
+ */
 cib_t *cib_remote_new(
 	const char *server,
 	const char *user,
@@ -55,7 +59,7 @@ cib_t *cib_new_no_shadow(void);
 /* Returns the path of a shadow copy. The caller frees it with free(3). */
 char *get_shadow_file(const char *name);
 
-/* Creates a connection to a shadow copy. Returns NULL without a name. */
+/* Creates a connection to a shadow copy. Returns NULL without a name. The caller frees the connection with cib_delete(). */
 cib_t *cib_shadow_new(const char *name);
 
 /* Removes the callbacks for a connection's events. */
@@ -64,7 +68,7 @@ void cib_free_notify(cib_t *cib);
 /* Like cib_free_notify(), and removes the callbacks for asynchronous calls of all connections. */
 void cib_free_callbacks(cib_t *cib);
 
-/* Signs off and frees a connection. */
+/* Signs off and frees a connection. Also removes the callbacks for asynchronous calls of all connections. */
 void cib_delete(cib_t *cib);
 
 /* Logs the asynchronous calls that wait for a reply, or returns their number. */

@@ -35,13 +35,16 @@ enum op_status {
 	PCMK_LRM_OP_INVALID = PCMK_EXEC_INVALID,
 };
 
-/* Replaced by resources_action_create() with the class "lsb". */
+/*
+ * Replaced by resources_action_create() with the class "lsb". The caller frees the action with services_action_free(), unless it
+ * runs it asynchronously.
+ */
 svc_action_t *services_action_create(const char *name, const char *action, guint interval_ms, int timeout);
 
 /* Replaced by resources_list_agents() with the class "lsb". */
 GList *services_list(void);
 
-/* Replaced by pcmk_exec_status_str(). */
+/* Replaced by pcmk_exec_status_str(). The string is static. */
 static inline const char *services_lrm_status_str(enum op_status status)
 {
 	return pcmk_exec_status_str((enum pcmk_exec_status)status);

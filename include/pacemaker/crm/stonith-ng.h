@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * libstonithd: a client of the fencer, pacemaker's daemon that runs fence devices.
+ * libstonithd: a client of the fencer, pacemaker's daemon that runs fence devices. See stonith_overview(3). Programs may load the
+ * library at run time, so this header includes no other header of pacemaker.
  *
- * stonith_api_new() creates a client. Most functions are in its `cmds`. Unless stated otherwise, they return 0 (`pcmk_ok`) or a
- * negative number: a negative errno or a code of pacemaker's. Timeouts and delays are in seconds. Only one thread at a time may
- * use the library.
- *
- * The parameter `options` consists of enum stonith_call_options. With st_opt_sync_call, a function waits for the fencer's result.
- * Otherwise it returns the number of the call at once. register_callback() then sets the callback for its result.
- *
- * Programs that only fence nodes need no client. They call stonith_api_kick() and stonith_api_time(), or the helpers below, which
- * load the library at run time. Therefore this header includes no other header of pacemaker.
+ * Unless a comment says otherwise, the caller keeps what it passes, and the library needs it only during the call. This includes
+ * lists of keys and values. The event or result that a callback gets belongs to the library, which frees it when the callback
+ * returns.
  */
 #ifndef PACEMAKER_CRM_STONITH_NG_H_DEFINED
 #define PACEMAKER_CRM_STONITH_NG_H_DEFINED
@@ -83,7 +78,7 @@ enum stonith_namespace {
 /* Returns the namespace with a name. Null stands for any. */
 enum stonith_namespace stonith_text2namespace(const char *namespace_s);
 
-/* Returns a namespace's name. */
+/* Returns a namespace's name. The string is static. */
 const char *stonith_namespace2text(enum stonith_namespace st_namespace);
 
 /* Returns the namespace in which an agent exists. `namespace_s` only counts if it is "internal". */
@@ -150,17 +145,22 @@ typedef struct stonith_callback_data_s {
 	void *opaque;
 } stonith_callback_data_t;
 
+/*
+ * The methods of a client of the fencer. `options` and `call_options` consist of enum stonith_call_options. Timeouts and delays
+ * are in seconds.
+ */
 typedef struct stonith_api_operations_s {
 	/* Disconnects and frees the client. */
 	int (*free)(stonith_t *st);
 
 	/*
 	 * Connects to this host's fencer. If `stonith_fd` is null, GLib's main loop handles results and events. Otherwise it
-	 * receives a descriptor. When that is readable, call stonith_dispatch().
+	 * receives a descriptor. When that is readable, call stonith_dispatch(). The library owns the descriptor: do not read or
+	 * close it.
 	 */
 	int (*connect)(stonith_t *st, const char *name, int *stonith_fd);
 
-	/* Disconnects. Callbacks stay registered, but events have to be registered again after the next connect(). */
+	/* Disconnects. Callbacks stay registered, but the fencer forgets the subscriptions to events. */
 	int (*disconnect)(stonith_t *st);
 
 	/* Removes a device. Returns 0 if there is none. */
@@ -176,15 +176,24 @@ typedef struct stonith_api_operations_s {
 	/* Adds a level, or replaces it. `device_list` has the ids of its devices as values. */
 	int (*register_level)(stonith_t *st, int options, const char *node, int level, const stonith_key_value_t *device_list);
 
-	/* Gets an agent's metadata. Does not need a connection. Free `output` with free(). */
+	/*
+	 * Gets an agent's metadata. Does not need a connection. A success overwrites `*output` without freeing it. The caller
+	 * frees the text with free(3).
+	 */
 	int (*metadata)(stonith_t *stonith, int call_options, const char *agent, const char *name_space, char **output,
 	                int timeout_sec);
 
-	/* Appends this host's agents to a list. Does not need a connection. Returns their number. `timeout` is ignored. */
+	/*
+	 * Appends this host's agents to a list. Does not need a connection. Returns their number. `timeout` is ignored. `*devices`
+	 * must be null or a list, which the caller frees with stonith_key_value_freeall(list, 1, 1).
+	 */
 	int (*list_agents)(stonith_t *stonith, int call_options, const char *name_space, stonith_key_value_t **devices,
 	                   int timeout);
 
-	/* Gets the output of a device's action `list`: the names that it can fence. Free `list_info` with free(). */
+	/*
+	 * Gets the output of a device's action `list`: the names that it can fence. Set `*list_info` to null first, because only a
+	 * synchronous call with output overwrites it. The caller frees the text with free(3).
+	 */
 	int (*list)(stonith_t *stonith, int call_options, const char *id, char **list_info, int timeout);
 
 	/* Checks a device. */
@@ -193,7 +202,10 @@ typedef struct stonith_api_operations_s {
 	/* Checks what a device says about one of its targets. */
 	int (*status)(stonith_t *stonith, int call_options, const char *id, const char *port, int timeout);
 
-	/* Appends the devices that can fence a node, or all devices for null, to a list. Returns their number. */
+	/*
+	 * Appends the devices that can fence a node, or all devices for null, to a list. Returns their number. `*devices` must be
+	 * null or a list, which the caller frees with stonith_key_value_freeall(list, 1, 1).
+	 */
 	int (*query)(stonith_t *stonith, int call_options, const char *target, stonith_key_value_t **devices, int timeout);
 
 	/*
@@ -205,10 +217,16 @@ typedef struct stonith_api_operations_s {
 	/* Confirms that a person has turned a node off. */
 	int (*confirm)(stonith_t *stonith, int call_options, const char *target);
 
-	/* Gets the operations on a node, or all for null. Always waits. Free the list with stonith_history_free(). */
+	/*
+	 * Gets the operations on a node, or all for null. Always waits. Overwrites `*history` without freeing it. The caller frees
+	 * the list with stonith_history_free().
+	 */
 	int (*history)(stonith_t *stonith, int call_options, const char *node, stonith_history_t **history, int timeout);
 
-	/* Registers a callback for an event. Fails with -ENOTUNIQ if the event has it already. */
+	/*
+	 * Registers a callback for an event. Fails with -ENOTUNIQ if the event has it already. The string `event` must stay valid
+	 * until the callback is removed.
+	 */
 	int (*register_notification)(stonith_t *stonith, const char *event,
 	                             void (*callback)(stonith_t *st, stonith_event_t *e));
 
@@ -219,7 +237,7 @@ typedef struct stonith_api_operations_s {
 	 * Registers a callback for the result of a call, or of all calls if `call_id` is 0. If no result arrives within `timeout`
 	 * and another minute, the callback gets -ETIME; 0 stands for no limit. If `call_id` is negative, the call has failed
 	 * already: the callback is called at once, and the function returns 0. Otherwise it returns 1. `callback_name` is for the
-	 * log.
+	 * log. The caller keeps that string and `user_data`, which must stay valid until the callback has run or is removed.
 	 */
 	int (*register_callback)(stonith_t *stonith, int call_id, int timeout, int options, void *user_data,
 	                         const char *callback_name,
@@ -238,8 +256,8 @@ typedef struct stonith_api_operations_s {
 	                           const char *value, int level, const stonith_key_value_t *device_list);
 
 	/*
-	 * Lets an agent check parameters. Does not need a connection. `rsc_id` is the resource whose secrets to use, or null. Free
-	 * `output` and `error_output` with free().
+	 * Lets an agent check parameters. Does not need a connection. `rsc_id` is the resource whose secrets to use, or null. Set
+	 * `*output` and `*error_output` to null first, and free both with free(3) whatever the result is.
 	 */
 	int (*validate)(stonith_t *st, int call_options, const char *rsc_id, const char *namespace_s, const char *agent,
 	                const stonith_key_value_t *params, int timeout, char **output, char **error_output);
@@ -259,7 +277,7 @@ struct stonith_s {
 	stonith_api_operations_t *cmds;
 };
 
-/* Creates a client, which is not connected yet. Returns null if there is no memory. */
+/* Creates a client, which is not connected yet. Returns null if there is no memory. Free it with stonith_api_delete(). */
 stonith_t *stonith_api_new(void);
 
 /* Disconnects a client and frees it. Does nothing for null. */
@@ -271,19 +289,22 @@ void stonith_dump_pending_callbacks(stonith_t *st);
 /* Handles waiting results and events, for callers without a main loop. Returns whether the connection is still open. */
 bool stonith_dispatch(stonith_t *st);
 
-/* Adds copies of a key and a value, which may be null, to a list, which may be null. Returns the list. */
+/*
+ * Adds copies of a key and a value, which may be null, to a list, which may be null. Returns the list. The caller frees it with
+ * stonith_key_value_freeall().
+ */
 stonith_key_value_t *stonith_key_value_add(stonith_key_value_t *kvp, const char *key, const char *value);
 
 /* Frees a list, its keys if `keys` is not 0, and its values if `values` is not 0. */
 void stonith_key_value_freeall(stonith_key_value_t *kvp, int keys, int values);
 
-/* Frees a list of operations. */
+/* Frees a list of operations with their strings. */
 void stonith_history_free(stonith_history_t *history);
 
 /* Connects with the main loop. Tries it at most `max_attempts` times, every two seconds. */
 int stonith_api_connect_retry(stonith_t *st, const char *name, int max_attempts);
 
-/* Returns the name of a state. */
+/* Returns the name of a state. The string is static. */
 const char *stonith_op_state_str(enum op_state state);
 
 /*
@@ -324,11 +345,11 @@ static inline time_t stonith_api_time_helper(uint32_t nodeid, bool in_progress)
 /* Returns whether an agent is installed. `timeout` is ignored. */
 bool stonith_agent_exists(const char *agent, int timeout);
 
-/* Returns a more readable name of an action, such as "turning off" for "off". */
+/* Returns a more readable name of an action, such as "turning off" for "off". The result is static, or `action` itself. */
 const char *stonith_action_str(const char *action);
 
 #if !defined(PCMK_ALLOW_DEPRECATED) || (PCMK_ALLOW_DEPRECATED == 1)
-/* Deprecated: use stonith_get_namespace(). */
+/* Returns the name of an agent's namespace. The string is static. Deprecated: use stonith_get_namespace(). */
 const char *get_stonith_provider(const char *agent, const char *provider);
 #endif
 

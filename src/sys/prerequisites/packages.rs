@@ -1,11 +1,14 @@
 //! The Debian packages that a build needs. xtask includes this file, because it must run while they are missing.
 
-use std::path::{Path, PathBuf};
+use std::{
+    path::{Path, PathBuf},
+    process::Command,
+};
 
 /// A program or file, and the package that has it.
 #[derive(Clone, Copy)]
 pub(crate) struct Requirement {
-    /// A program in PATH, a library, or a file when it begins with `/`.
+    /// A program in PATH, a library, a module of pkg-config when it ends with `.pc`, or a file when it begins with `/`.
     pub(crate) file: &'static str,
     pub(crate) package: &'static str,
 }
@@ -18,24 +21,29 @@ pub(crate) const fn require(file: &'static str, package: &'static str) -> Requir
 /// The program that installs packages on Debian.
 pub(crate) const APT: Requirement = require("apt-get", "apt");
 
-/// What a build needs.
-pub(crate) const BUILD: [Requirement; 14] = [
-    // The C libraries are linked with lld, which Rust brings only for x86-64.
-    if cfg!(target_arch = "x86_64") { require("ld", "binutils") } else { require("ld.lld", "lld") },
-    require("cc", "gcc"),
-    require("clang", "clang"),
-    require("/var/lib/dpkg/info/libclang-dev.list", "libclang-dev"),
-    require("pkg-config", "pkg-config"),
-    require("/usr/include/libknet.h", "libknet-dev"),
-    require("/usr/include/qb/qbhdb.h", "libqb-dev"),
-    require("/usr/include/libxml2/libxml/relaxng.h", "libxml2-dev"),
-    require("/usr/include/glib-2.0/glib.h", "libglib2.0-dev"),
-    require("/usr/include/libxslt/transform.h", "libxslt1-dev"),
-    require("/usr/include/gnutls/gnutls.h", "libgnutls28-dev"),
-    require("/usr/include/dbus-1.0/dbus/dbus.h", "libdbus-1-dev"),
-    require("/usr/include/lzma.h", "liblzma-dev"),
-    require("/usr/include/zstd.h", "libzstd-dev"),
-];
+/// The C libraries are linked with lld, which Rust brings only for x86-64.
+pub(crate) const LINKER: Requirement =
+    if cfg!(target_arch = "x86_64") { require("ld", "binutils") } else { require("ld.lld", "lld") };
+pub(crate) const COMPILER: Requirement = require("cc", "gcc");
+pub(crate) const CLANG: Requirement = require("clang", "clang");
+pub(crate) const PKG_CONFIG: Requirement = require("pkg-config", "pkg-config");
+pub(crate) const KNET: Requirement = require("libknet.pc", "libknet-dev");
+pub(crate) const QB: Requirement = require("libqb.pc", "libqb-dev");
+pub(crate) const XML: Requirement = require("libxml-2.0.pc", "libxml2-dev");
+pub(crate) const GLIB: Requirement = require("glib-2.0.pc", "libglib2.0-dev");
+pub(crate) const XSLT: Requirement = require("libxslt.pc", "libxslt1-dev");
+pub(crate) const GNUTLS: Requirement = require("gnutls.pc", "libgnutls28-dev");
+pub(crate) const DBUS: Requirement = require("dbus-1.pc", "libdbus-1-dev");
+pub(crate) const LZMA: Requirement = require("liblzma.pc", "liblzma-dev");
+pub(crate) const ZSTD: Requirement = require("libzstd.pc", "libzstd-dev");
+const LIBCLANG: Requirement = require("/var/lib/dpkg/info/libclang-dev.list", "libclang-dev");
+
+/// What a build of everything needs.
+pub(crate) const BUILD: [Requirement; 14] =
+    [LINKER, COMPILER, CLANG, LIBCLANG, PKG_CONFIG, KNET, QB, XML, GLIB, XSLT, GNUTLS, DBUS, LZMA, ZSTD];
+
+/// The variable with which xtask says that it has checked what a part of the build needs.
+pub(crate) const ALREADY_CHECKED: &str = "SYSTOLE_PACKAGES_CHECKED";
 
 /// Returns the packages whose required program or file does not exist.
 pub(crate) fn missing_packages(requirements: &[Requirement]) -> Vec<&'static str> {
@@ -49,10 +57,13 @@ pub(crate) fn missing_packages(requirements: &[Requirement]) -> Vec<&'static str
     packages
 }
 
-/// Returns whether an absolute path exists, or whether a program or library is in `PATH` or in the system's folders.
+/// Returns whether an absolute path or a module exists, or whether a program or library is in `PATH` or in the system's folders.
 fn is_installed(file: &str) -> bool {
     if file.starts_with('/') {
         return Path::new(file).exists();
+    }
+    if let Some(module) = file.strip_suffix(".pc") {
+        return Command::new("pkg-config").args(["--exists", module]).status().is_ok_and(|status| status.success());
     }
     let path = std::env::var_os("PATH").unwrap_or_default();
     let multiarch = format!("/usr/lib/{}-linux-gnu", std::env::consts::ARCH);

@@ -1,5 +1,7 @@
 //! Programs that were built for upstream's libraries find the same symbols, dependencies, declarations and manual pages in Systole's.
 
+mod installed;
+
 use harness::{Test, abi};
 use std::path::Path;
 use system_abi::{headers, heartbeat_api, licences, pages, prototypes, public_api};
@@ -23,6 +25,8 @@ fn tests() -> Vec<Test> {
         Test::new("api/heartbeat", compare_heartbeat),
         Test::new("api/debian-12", |stage| compare_pacemaker(stage, &OLDER, Path::new("/"))),
         Test::new("api/debian-13", |stage| compare_pacemaker(stage, &NEWER, &debian_13::system()?.root)),
+        Test::new("installed/each-library-alone", installed::check_each_alone),
+        Test::new("installed/examples-reconnect", installed::check_examples),
         Test::new("licences", |_| none_of(&licences::find_gpl_texts()?)),
         Test::new("pages/no-warnings", |_| none_of(&pages::groff_warnings(&pages::install_all()?)?.1)),
         Test::new("pages/one-for-each-program", |_| pages::check_programs(&pages::install_all()?)),

@@ -201,7 +201,7 @@ fn development_items(layout: &Layout, generation: &Generation) -> Result<Vec<Ite
     let mut items = install::header_items(layout, generation)?;
     items.extend(install::pkgconfig_items(layout, generation, &layout.libdir())?);
     items.extend(
-        install::manual_items(layout)?
+        install::manual_items(layout, generation)?
             .into_iter()
             .filter(|item| item.path.extension().is_some_and(|section| section == "3")),
     );

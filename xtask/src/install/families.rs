@@ -5,6 +5,7 @@ use super::{header_copies, pkgconfig_item, program_items, read, stack};
 use crate::{
     Result,
     families::{FAMILIES, Family, Files, PROVIDER},
+    generation::Generation,
     layout::{LIBRARY_FOLDER, Layout, root},
 };
 use core_types::paths::OCF_AGENTS;
@@ -33,7 +34,7 @@ pub(super) fn all_items(layout: &Layout, built: &Path) -> Result<Vec<Item>> {
 pub(crate) fn items(layout: &Layout, family: &Family, files: Files, built: &Path) -> Result<Vec<Item>> {
     let libdir = layout.with_destdir(&layout.libdir());
     let libraries = family.libraries.iter().map(|library| library_items(&libdir, *library, built, library.0));
-    let mut items = all_pages(layout)?;
+    let mut items = all_pages(layout, Generation::of_system())?;
     items.retain(|page| files.has_page(&file_name(&page.path)));
     match files {
         Files::Replacement(name) => {
@@ -61,7 +62,7 @@ fn agent(layout: &Layout, name: &str, content: Content) -> [Item; 2] {
 }
 
 /// Returns a family's headers and pkg-config files. Headers with the names of Debian's get a folder of their own.
-fn development_items(layout: &Layout, family: &Family) -> Result<Vec<Item>> {
+pub(super) fn development_items(layout: &Layout, family: &Family) -> Result<Vec<Item>> {
     let (mut items, mut includedir) = (Vec::new(), layout.includedir());
     if family.over.is_some() {
         includedir = format!("{includedir}/{LIBRARY_FOLDER}");

@@ -1,6 +1,7 @@
 //! Installs the built files where Debian's packages have them, and removes exactly these files.
 
 pub(crate) mod families;
+pub mod libraries;
 pub(crate) mod sbd_units;
 pub(crate) mod stack;
 pub(crate) mod verify_units;
@@ -18,9 +19,19 @@ use std::{
     path::{Path, PathBuf},
     process::Command,
 };
+use tempfile::TempDir;
 
 /// The distribution's pacemakerd.
 const PACEMAKERD: &str = "/usr/sbin/pacemakerd";
+
+/// The end of each installed header.
+const VERSION_MACROS: &str = concat!(
+    "\n/* Systole's own version. Upstream's headers do not define it. */\n#ifndef SYSTOLE_VERSION\n",
+    concat!("#define SYSTOLE_VERSION \"", env!("CARGO_PKG_VERSION"), "\"\n"),
+    concat!("#define SYSTOLE_VERSION_MAJOR ", env!("CARGO_PKG_VERSION_MAJOR"), "\n"),
+    concat!("#define SYSTOLE_VERSION_MINOR ", env!("CARGO_PKG_VERSION_MINOR"), "\n"),
+    concat!("#define SYSTOLE_VERSION_PATCH ", env!("CARGO_PKG_VERSION_PATCH"), "\n#endif\n"),
+);
 
 /// The content of a path.
 pub enum Content {
@@ -57,19 +68,17 @@ impl Item {
 /// Installs the release build and prints the number of items.
 pub fn install(layout: &Layout) -> Result<()> {
     let mut built = build::release_folder()?;
-    let stripped = tempfile::tempdir().map_err(|error| format!("no temporary directory: {error}"))?;
+    let stripped;
     if layout.destdir.is_empty() {
         // A packager moves the line tables to a package of their own. On a node, they would take most of a gigabyte.
-        copy_without_line_tables(&all_items(layout, &built)?, &built, stripped.path())?;
+        stripped = without_line_tables(&all_items(layout, &built)?, &built)?;
         built = stripped.path().to_owned();
 
         // this comes first, because the installation may replace the program
         record_features(Path::new(PACEMAKERD), Path::new(PACEMAKER_FEATURES));
     }
     let count = install_from(layout, &built)?;
-    if layout.is_system() && layout.destdir.is_empty() {
-        run::run(&mut Command::new("/sbin/ldconfig"))?;
-    }
+    update_loader_cache(layout)?;
     if layout.is_searched_first() {
         println!("note: the tools, headers and .pc files in {} now come before the system's", layout.prefix());
     }
@@ -77,16 +86,25 @@ pub fn install(layout: &Layout) -> Result<()> {
     Ok(())
 }
 
-/// Copies the items' programs and libraries from the folder `built` to another one. They keep the names of their functions.
-fn copy_without_line_tables(items: &[Item], built: &Path, to: &Path) -> Result<()> {
+/// Tells the loader about new libraries, if they are in its directories.
+fn update_loader_cache(layout: &Layout) -> Result<()> {
+    if layout.is_system() && layout.destdir.is_empty() {
+        run::run(&mut Command::new("/sbin/ldconfig"))?;
+    }
+    Ok(())
+}
+
+/// Copies the items' programs and libraries from the folder `built` to a temporary one. They keep the names of their functions.
+fn without_line_tables(items: &[Item], built: &Path) -> Result<TempDir> {
+    let to = tempfile::tempdir().map_err(|error| format!("no temporary directory: {error}"))?;
     for item in items {
         if let Content::Copy(from) = &item.content
             && let Ok(name) = from.strip_prefix(built)
         {
-            run::run(Command::new("strip").args(["--strip-debug", "-o"]).arg(to.join(name)).arg(from))?;
+            run::run(Command::new("strip").args(["--strip-debug", "-o"]).arg(to.path().join(name)).arg(from))?;
         }
     }
-    Ok(())
+    Ok(to)
 }
 
 /// Writes what the distribution's `pacemakerd` says about its release to `file`. Keeps the file as it is if that program is missing
@@ -146,7 +164,7 @@ fn cluster_items(layout: &Layout, built: &Path) -> Result<Vec<Item>> {
     items.push(Item::configuration(settings, filled(layout, "conf/cluster-status.default")?));
     items.extend(pkgconfig_items(layout, generation, &layout.standalone_libdir())?);
     items.extend(header_items(layout, generation)?);
-    items.extend(manual_items(layout)?);
+    items.extend(manual_items(layout, generation)?);
     items.extend(example_items(layout));
     // With another prefix, the system's pacemaker stays in charge.
     if layout.is_system() {
@@ -172,6 +190,8 @@ pub(crate) fn example_items(layout: &Layout) -> Vec<Item> {
 
     let mut items = vec![folder(layout, &own), folder(layout, &examples)];
     for name in [
+        "cib-change.c",
+        "cib-mirror.c",
         "cib-watch.c",
         "cpg.c",
         "failover.sh",
@@ -180,6 +200,7 @@ pub(crate) fn example_items(layout: &Layout) -> Vec<Item> {
         "nodes.c",
         "quorum.c",
         "run-agent.c",
+        "supervise.c",
         "CMakeLists.txt",
         "Makefile",
         "meson.build",
@@ -272,6 +293,7 @@ fn pkgconfig_item(layout: &Layout, name: &str, mut text: String) -> Item {
     if !layout.is_system() {
         text = text.replace("-L${libdir}", "-L${libdir} -Wl,-rpath,${libdir}");
     }
+    text.insert_str(0, concat!("systole_version=", env!("CARGO_PKG_VERSION"), "\n"));
     Item::new(layout.with_destdir(&layout.pkgconfigdir()).join(name), Content::Text(text), 0o644)
 }
 
@@ -322,23 +344,33 @@ pub(crate) fn corosync_settings(layout: &Layout) -> Result<Vec<Item>> {
 
 /// Installs only the manual pages.
 pub fn install_manuals(layout: &Layout) -> Result<()> {
-    all_pages(layout)?.iter().try_for_each(install_item)
+    all_pages(layout, Generation::of_system())?.iter().try_for_each(install_item)
 }
 
 /// Returns the headers of corosync and of a generation of pacemaker.
 pub(crate) fn header_items(layout: &Layout, generation: &Generation) -> Result<Vec<Item>> {
-    let to = layout.with_destdir(&layout.includedir());
-    let mut items = header_copies(&layout::root().join("include/corosync"), &to.join("corosync"))?;
-    items.extend(header_copies(&generation.headers(), &to.join("pacemaker"))?);
+    let mut items = corosync_headers(layout)?;
+    items.extend(pacemaker_headers(layout, generation)?);
     Ok(items)
 }
 
-/// Returns the headers in and below the folder `from`, to be installed in the folder `to`.
+fn corosync_headers(layout: &Layout) -> Result<Vec<Item>> {
+    header_copies(&layout::root().join("include/corosync"), &layout.with_destdir(&layout.includedir()).join("corosync"))
+}
+
+fn pacemaker_headers(layout: &Layout, generation: &Generation) -> Result<Vec<Item>> {
+    header_copies(&generation.headers(), &layout.with_destdir(&layout.includedir()).join("pacemaker"))
+}
+
+/// Returns the headers in and below the folder `from`, to be installed in the folder `to`. Each gets the macros with Systole's
+/// version, because no header is included by all others.
 fn header_copies(from: &Path, to: &Path) -> Result<Vec<Item>> {
     let copy = |header: PathBuf| {
-        Item::new(to.join(header.strip_prefix(from).unwrap_or(&header)), Content::Copy(header), 0o644)
+        let text = fs::read_to_string(&header).map_err(|error| format!("{}: {error}", header.display()))?;
+        let path = to.join(header.strip_prefix(from).unwrap_or(&header));
+        Ok(Item::new(path, Content::Text(text + VERSION_MACROS), 0o644))
     };
-    Ok(layout::list_files(from)?.into_iter().map(copy).collect())
+    layout::list_files(from)?.into_iter().map(copy).collect()
 }
 
 /// Returns the manual pages in the folder `man` with these names, such as `corosync.8`.
@@ -351,21 +383,23 @@ pub(crate) fn pages_of(layout: &Layout, names: &[impl AsRef<str>]) -> Vec<Item> 
 }
 
 /// Returns the manual pages, except those of Heartbeat and AIS.
-pub(crate) fn manual_items(layout: &Layout) -> Result<Vec<Item>> {
-    let mut pages = all_pages(layout)?;
+pub(crate) fn manual_items(layout: &Layout, generation: &Generation) -> Result<Vec<Item>> {
+    let mut pages = all_pages(layout, generation)?;
     pages.retain(|page| !crate::families::files().any(|files| files.has_page(&file_name(&page.path))));
     Ok(pages)
 }
 
 /// Returns all written manual pages, and the generated pages of functions.
-fn all_pages(layout: &Layout) -> Result<Vec<Item>> {
-    let folder = layout.with_destdir(&layout.mandir());
+fn all_pages(layout: &Layout, generation: &Generation) -> Result<Vec<Item>> {
     let names: Vec<String> = files(&layout::root().join("man"))?.iter().map(|page| file_name(page)).collect();
     let mut items = pages_of(layout, &names);
-    for (page, text) in manual::pages()? {
-        items.push(Item::new(folder.join("man3").join(page), Content::Text(text), 0o644));
-    }
+    items.extend(manual::pages(generation)?.into_iter().map(|page| generated_page(layout, page)));
     Ok(items)
+}
+
+fn generated_page(layout: &Layout, page: manual::Page) -> Item {
+    let path = layout.with_destdir(&format!("{}/man3/{}.3", layout.mandir(), page.name));
+    Item::new(path, Content::Text(page.text), 0o644)
 }
 
 /// Returns the last part of a path, or an empty text if it has none.

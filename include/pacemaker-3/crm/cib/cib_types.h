@@ -63,18 +63,28 @@ enum cib_call_options {
 typedef struct cib_s cib_t;
 
 /*
- * The functions of a connection. With cib_sync_call, a call returns its result. Otherwise it returns an error, or a number above
- * 0 that its reply contains, too. `call_options` is a combination of enum cib_call_options. `section` is a section's name, an
- * XPath, or NULL for the whole CIB. The caller frees `*output_data` with xmlFreeDoc((*output_data)->doc).
+ * The methods of a connection to the CIB. `call_options` is a combination of enum cib_call_options. `section` is a section's name,
+ * an XPath, or NULL for the whole CIB.
+ *
+ * The caller keeps `data`, also of an asynchronous call. A synchronous call overwrites `*output_data` without freeing it, and the
+ * caller owns the new XML. A failed call may return XML, too, or leave the pointer unchanged: set it to NULL first, and free it
+ * whatever the result is.
  */
 typedef struct cib_api_operations_s {
 	/* Connects. `name` is the caller's name for logs; NULL stands for crm_system_name. */
 	int (*signon)(cib_t *cib, const char *name, enum cib_conn_type type);
+	/*
+	 * Disconnects, and writes a changed file. For the local manager, also removes the connection's callbacks for events, and
+	 * the callbacks for asynchronous calls of all connections.
+	 */
 	int (*signoff)(cib_t *cib);
 	/* Frees the connection; cib_delete() calls it. */
 	int (*free)(cib_t *cib);
 
-	/* Set the callbacks for events of one name, and for a lost connection. */
+	/*
+	 * Add or remove a callback for an event, such as T_CIB_DIFF_NOTIFY. The library does not copy `event`: the string must
+	 * stay valid until the callback is removed. Adding the same callback twice fails with -EINVAL.
+	 */
 	int (*add_notify_callback)(
 		cib_t *cib,
 		const char *event,
@@ -83,10 +93,16 @@ typedef struct cib_api_operations_s {
 		cib_t *cib,
 		const char *event,
 		void (*callback)(const char *event, xmlNode *msg));
+	/*
+	 * Sets the callback for the end of a connection to the local manager. Its argument is the cib_t. signoff() calls it, too.
+	 */
 	int (*set_connection_dnotify)(cib_t *cib, void (*dnotify)(gpointer user_data));
 
+	/* Sends a request without an effect. */
 	int (*noop)(cib_t *cib, int call_options);
+	/* Returns the CIB's version and digest. */
 	int (*ping)(cib_t *cib, xmlNode **output_data, int call_options);
+	/* Return a part of the CIB; query_from() asks the manager on `host`. */
 	int (*query)(cib_t *cib, const char *section, xmlNode **output_data, int call_options);
 	int (*query_from)(
 		cib_t *cib,
@@ -100,19 +116,26 @@ typedef struct cib_api_operations_s {
 	int (*sync_from)(cib_t *cib, const char *host, const char *section, int call_options);
 	/* Upgrades the CIB to the newest known schema. */
 	int (*upgrade)(cib_t *cib, int call_options);
+	/* Increments the CIB's epoch. */
 	int (*bump_epoch)(cib_t *cib, int call_options);
+	/* Adds `data` to a section. Fails if an element with its id exists. */
 	int (*create)(cib_t *cib, const char *section, xmlNode *data, int call_options);
+	/* Merges the attributes and children of `data` into the element with its name and id. */
 	int (*modify)(cib_t *cib, const char *section, xmlNode *data, int call_options);
+	/* Replaces the element that has the name and id of `data`, a section, or the whole CIB. */
 	int (*replace)(cib_t *cib, const char *section, xmlNode *data, int call_options);
+	/* Removes the element that matches `data`. */
 	int (*remove)(cib_t *cib, const char *section, xmlNode *data, int call_options);
+	/* Empties the CIB. */
 	int (*erase)(cib_t *cib, xmlNode **output_data, int call_options);
 
 	/* Subscribes the connection to an event, or unsubscribes it. add_notify_callback() calls this. */
 	int (*register_notification)(cib_t *cib, const char *callback, int enabled);
 	/*
 	 * Sets the callback for the reply to one call. Its arguments are the reply, the call id, the result, the output and
-	 * `user_data`. If `timeout` is above 0, it limits the wait to that many seconds. The string `callback_name` must stay
-	 * valid.
+	 * `user_data`. If `timeout` is above 0, it limits the wait to that many seconds; the result is then -ETIME, without XML. A
+	 * negative `call_id` is reported at once. The caller keeps `user_data` and `callback_name`, which must stay valid until
+	 * the callback has run or is removed.
 	 */
 	gboolean (*register_callback)(
 		cib_t *cib,
@@ -122,7 +145,10 @@ typedef struct cib_api_operations_s {
 		void *user_data,
 		const char *callback_name,
 		void (*callback)(xmlNode *, int, int, xmlNode *, void *));
-	/* Like register_callback(), and calls `free_func` with the data afterwards. */
+	/*
+	 * Like register_callback(), but takes ownership of `user_data`. Unless that is NULL, the library calls `free_func` with it
+	 * when the callback has run or is removed, and at once if this method returns FALSE.
+	 */
 	gboolean (*register_callback_full)(
 		cib_t *cib,
 		int call_id,
@@ -138,8 +164,9 @@ typedef struct cib_api_operations_s {
 	int (*set_secondary)(cib_t *cib, int call_options);
 
 	/*
-	 * Returns the ids under which the manager knows this client, for asynchronous and for synchronous calls. Both places may be
-	 * NULL. The strings belong to the connection, and are NULL before it has signed on to a manager.
+	 * Returns the ids under which the manager knows this client, for asynchronous and for synchronous calls. Both places may
+	 * be NULL. The strings belong to the connection, and are NULL before it has signed on to a manager. They are valid until
+	 * it signs off.
 	 */
 	int (*client_id)(const cib_t *cib, const char **async_id, const char **sync_id);
 
@@ -151,14 +178,17 @@ typedef struct cib_api_operations_s {
 	/* Closes the transaction. With `commit`, its changes are made in their order, either all of them or none. */
 	int (*end_transaction)(cib_t *cib, bool commit, int call_options);
 
-	/* Sets the user whose access rules apply to later calls. NULL stands for CIB_user, or else the caller. */
+	/*
+	 * Sets the user whose access rules apply to later calls. NULL stands for CIB_user, or else the caller. The library copies
+	 * the name.
+	 */
 	void (*set_user)(cib_t *cib, const char *user);
 
 	/* Returns the manager's schemas and stylesheets that are newer than `after_ver`, such as "pacemaker-3.9". */
 	int (*fetch_schemas)(cib_t *cib, xmlNode **output_data, const char *after_ver, int call_options);
 } cib_api_operations_t;
 
-/* A connection. Callers may read all fields, and set `call_timeout` (seconds). */
+/* A connection. Callers may read all fields, and set `call_timeout` (seconds). The library owns all pointers in it. */
 struct cib_s {
 	enum cib_state state;
 	enum cib_conn_type type;

@@ -14,19 +14,19 @@
 extern "C" {
 #endif
 
-/* Creates an empty CIB with an epoch and the newest schema. */
+/* Creates an empty CIB with an epoch and the newest schema. The caller frees it. */
 xmlNode *createEmptyCib(int cib_epoch);
 
 /* Returns the three numbers of a CIB's version. Missing numbers become -1. */
 gboolean cib_version_details(xmlNode *cib, int *admin_epoch, int *epoch, int *updates);
 
 /*
+ * Sets an attribute, and creates it if necessary.
+ *
  * An attribute is identified by its section (`crm_config`, `nodes`, `status`, `tickets`, ...), the node's id, the type and id of
- * its set, and its own id and name. NULL matches any value. For unprivileged users, the access rules apply. With `to_console`,
- * messages are printed on standard output instead of logged.
+ * its set, and its own id and name. Except for the section, NULL matches any value. For unprivileged users, the access rules
+ * apply. With `to_console`, messages are printed on standard output instead of logged.
  */
-
-/* Sets an attribute, and creates it if necessary. */
 int update_attr_delegate(
 	cib_t *the_cib,
 	int call_options,
@@ -41,7 +41,13 @@ int update_attr_delegate(
 	const char *user_name,
 	const char *node_type);
 
-/* Returns the field `attr` of an attribute's element, such as its id. The caller frees it with free(3). */
+/*
+ * Returns the field `attr` of an attribute's element, such as its id. The arguments identify the attribute as for
+ * update_attr_delegate().
+ *
+ * `*value` must be NULL or a string from malloc(3), because a success frees it before it stores the new string. The caller frees
+ * that with free(3). A failure leaves `*value` unchanged.
+ */
 int find_nvpair_attr_delegate(
 	cib_t *the_cib,
 	const char *attr,
@@ -55,7 +61,12 @@ int find_nvpair_attr_delegate(
 	char **value,
 	const char *user_name);
 
-/* Returns an attribute's value. The caller frees it with free(3). */
+/*
+ * Returns an attribute's value. The arguments identify the attribute as for update_attr_delegate().
+ *
+ * `*attr_value` must be NULL or a string from malloc(3), because a success frees it before it stores the new string. The caller
+ * frees that with free(3). A failure leaves `*attr_value` unchanged.
+ */
 int read_attr_delegate(
 	cib_t *the_cib,
 	const char *section,
@@ -68,7 +79,7 @@ int read_attr_delegate(
 	gboolean to_console,
 	const char *user_name);
 
-/* Deletes an attribute. */
+/* Deletes an attribute. The arguments identify the attribute as for update_attr_delegate(). */
 int delete_attr_delegate(
 	cib_t *the_cib,
 	int options,
@@ -82,10 +93,20 @@ int delete_attr_delegate(
 	gboolean to_console,
 	const char *user_name);
 
-/* Returns a node's id by its name, and whether it is a remote or guest node. The caller frees the id with free(3). */
+/*
+ * Returns a node's id by its name, and whether it is a remote or guest node. Overwrites `*uuid` without freeing it. The caller
+ * frees the id with free(3).
+ */
 int query_node_uuid(cib_t *the_cib, const char *uname, char **uuid, int *is_remote_node);
 
-/* Applies an event of T_CIB_DIFF_NOTIFY to a CIB. `level` is the log level for the change. */
+/*
+ * Applies an event of T_CIB_DIFF_NOTIFY to a copy of the CIB `input`. `level` is the log level for the change. Succeeds if `input`
+ * has the change already.
+ *
+ * `*output` must be NULL or XML other than `input`, because it is freed before it receives the copy. The caller frees that copy.
+ * If the patchset does not apply, `*output` becomes NULL. An event without a patchset leaves it unchanged, and returns the event's
+ * own result, which may be 0.
+ */
 int cib_apply_patch_event(xmlNode *event, xmlNode *input, xmlNode **output, int level);
 
 #ifdef __cplusplus

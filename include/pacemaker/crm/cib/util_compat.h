@@ -11,11 +11,11 @@
 extern "C" {
 #endif
 
-/* Return the XPath of a section or of its parent, or NULL if it does not exist. */
+/* Return the XPath of a section or of its parent, or NULL if it does not exist. The strings are static. */
 const char *get_object_path(const char *object_type);
 const char *get_object_parent(const char *object_type);
 
-/* Returns a section's element in a CIB, or NULL if it does not exist. */
+/* Returns a section's element in a CIB, or NULL if it does not exist. It stays a part of `the_root`. */
 xmlNode *get_object_root(const char *object_type, xmlNode *the_root);
 
 #ifdef __cplusplus
