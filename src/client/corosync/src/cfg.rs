@@ -1,6 +1,15 @@
-//! A client of the cfg service.
+//! A client of the cfg service, which administers Corosync: it reports links, reloads the configuration, and shuts a node down.
 //!
 //! Counterpart: `lib/cfg.c` (3.1.7).
+//!
+//! ```no_run
+//! let cfg = corosync_client::cfg::Cfg::connect()?;
+//! let node = cfg.local_node()?;
+//! println!("node {node} has the addresses {:?}", cfg.node_addresses(node)?);
+//!
+//! cfg.reload_config()?;
+//! # Ok::<(), corosync_client::CsError>(())
+//! ```
 
 use crate::connection::{decode, id_of};
 use crate::{Connection, EventSource};

@@ -35,6 +35,8 @@
 //! | [`CsError::Library`] | Corosync does not run, or the connection is lost |
 //! | [`CsError::Access`] | the user is not root, and no `uidgid` section of `corosync.conf` admits it |
 //! | [`CsError::TryAgain`] | Corosync is busy, mostly with a membership change; see [`retry`] |
+//!
+//! A client never reconnects. After a lost connection, drop it, connect a new one, and join or track again.
 #![forbid(unsafe_code)]
 
 pub mod cfg;

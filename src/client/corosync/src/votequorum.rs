@@ -1,6 +1,21 @@
-//! A client of the votequorum service.
+//! A client of the votequorum service, which counts the votes of nodes and of the quorum device.
 //!
-//! Counterpart: `lib/votequorum.c` (3.1.7).
+//! Counterpart: `lib/votequorum.c` (3.1.7). A program that only asks whether there is quorum uses [`crate::quorum`].
+//!
+//! ```no_run
+//! use corosync_client::EventSource;
+//! use corosync_client::votequorum::{Event, Votequorum, track};
+//!
+//! let votes = Votequorum::connect()?;
+//! votes.track_start(0, track::CURRENT | track::CHANGES)?;
+//!
+//! for event in votes.events() {
+//!     if let Event::Quorum { is_quorate, nodes, .. } = event? {
+//!         println!("{} known nodes; quorate: {is_quorate}", nodes.len());
+//!     }
+//! }
+//! # Ok::<(), corosync_client::CsError>(())
+//! ```
 
 use crate::connection::{decode, id_of, split, split_list};
 use crate::{Connection, EventSource};

@@ -1,12 +1,44 @@
-//! Clients of Pacemaker's daemons, for upstream's and for Systole's. Start with a daemon's module, such as [`cib`].
+//! Clients of Pacemaker's daemons, for upstream's and for Systole's. They need no C library.
 //!
+//! | module | daemon | purpose |
+//! |---|---|---|
+//! | [`cib`] | `pacemaker-based` | reads, changes and watches the cluster's configuration and status |
+//! | [`executor`] | `pacemaker-execd` | runs resource agents, once or at an interval |
+//! | [`fencer`] | `pacemaker-fenced` | fences nodes, and lists devices and the history |
+//!
+//! Each module has a blocking `Client`, an `AsyncClient` for tokio, its `Event` and `Error`, and examples. A client is one
+//! connection, which ends when the client is dropped.
+//!
+//! # Reconnecting
+//! A client never reconnects. When its daemon exits, calls and events fail: drop the client, connect a new one, and repeat its
+//! subscriptions and registrations. This program follows the CIB across restarts:
+//!
+//! ```no_run
+//! use pacemaker_client::cib::{Client, Error};
+//! use std::{thread::sleep, time::Duration};
+//!
+//! fn follow() -> Result<(), Error> {
+//!     let mut cib = Client::connect("my-program")?;
+//!     for change in cib.watch()? {
+//!         println!("the CIB is now at version {}", change?.version());
+//!     }
+//!     Ok(())
+//! }
+//!
+//! while let Err(error) = follow() {
+//!     eprintln!("{error}; connecting again");
+//!     sleep(Duration::from_secs(1));
+//! }
+//! ```
+//!
+//! # Other items and features
 //! The other items are what those clients, Systole's tools and its C libraries are built on: transports, the host's release,
 //! and the key for connections to remote nodes.
 //! [`session`] explains how a daemon's protocol is kept apart from the drivers that move its messages.
 //!
 //! | feature | adds |
 //! |---|---|
-//! | `tokio` | a driver and transports for tokio |
+//! | `tokio` | the async clients, with their driver and transports |
 //! | `tls` | encrypted connections to other hosts; building it needs the headers of GnuTLS, and libclang |
 //!
 //! Counterpart: `crm_ipc_connect()` in `lib/common/ipc_client.c` and `cib__signon_query()` in `lib/cib/cib_utils.c` (2.1.5).

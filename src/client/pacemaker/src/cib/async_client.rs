@@ -21,6 +21,22 @@ use std::{
 /// A connection to this host's CIB manager, for tokio. Clones share it, and each event goes to only one of them.
 ///
 /// Each method fails with [`Error::Connection`] if there is no reply, and with [`Error::Refused`] if the manager refuses.
+///
+/// ```no_run
+/// use pacemaker_client::cib::{AsyncClient, Error, Section};
+/// use pacemaker_client::tokio::StreamExt;
+///
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() -> Result<(), Error> {
+/// let cib = AsyncClient::connect("my-program").await?;
+/// let mut changes = cib.watch().await?;
+/// while let Some(change) = changes.next().await {
+///     let nodes = cib.query(Section::Nodes).await?;
+///     println!("version {} has {} nodes", change?.version(), nodes.elements(nodes.root()).count());
+/// }
+/// # Ok(())
+/// # }
+/// ```
 #[derive(Clone, Debug)]
 pub struct AsyncClient {
     driver: Arc<Driver<Session>>,

@@ -16,6 +16,21 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// A connection to an executor, as [`Client`](super::Client), which explains the methods. Several tasks may share it, for example
 /// one for requests and one for events.
+///
+/// ```no_run
+/// use pacemaker_client::executor::{AsyncClient, Error, Operation};
+///
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() -> Result<(), Error> {
+/// let mut executor = AsyncClient::connect("my-program").await?;
+/// executor.register("demo", "ocf:pacemaker:Dummy").await?;
+/// for action in ["start", "monitor", "stop"] {
+///     println!("{}", executor.run(&Operation::new("demo", action)).await?);
+/// }
+/// executor.unregister("demo").await?;
+/// # Ok(())
+/// # }
+/// ```
 #[derive(Debug)]
 pub struct AsyncClient {
     driver: Driver<Session>,
