@@ -19,11 +19,11 @@
 
 use crate::connection::{decode, id_of, split, split_list};
 use crate::{Connection, EventSource};
+use core_corosync_messages::votequorum as wire;
 use core_corosync_messages::votequorum::ipc::{
     ExpectedVotesEvent, MasterWinsRequest, NameRequest, NodelistEvent, NumberRequest, PollRequest, QuorumEvent,
     SetVotesRequest, TrackRequest, UpdateRequest, request, response,
 };
-use core_corosync_messages::votequorum::{self as wire};
 use core_types::mar::RequestHeader;
 use core_types::{CsError, RingId};
 use zerocopy::IntoBytes;

@@ -42,7 +42,7 @@ impl Error {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RegistrationError {
     /// The executor does not support the client's protocol version.
-    #[error("Executor protocol version mismatch between client ({client}) and server ({})", or_null(.server))]
+    #[error("Executor protocol version mismatch between client ({client}) and server ({})", or_null(.server.as_deref()))]
     Incompatible {
         /// The client's version.
         client: &'static str,
@@ -50,7 +50,7 @@ pub enum RegistrationError {
         server: Option<String>,
     },
     /// The reply is for this other operation.
-    #[error("Invalid registration message: {}", or_null(.0))]
+    #[error("Invalid registration message: {}", or_null(.0.as_deref()))]
     OtherOperation(Option<String>),
     /// The reply has no client id.
     #[error("No registration token provided")]
@@ -58,6 +58,6 @@ pub enum RegistrationError {
 }
 
 /// Returns a text as upstream's log shows it.
-fn or_null(text: &Option<String>) -> &str {
-    text.as_deref().unwrap_or("(null)")
+fn or_null(text: Option<&str>) -> &str {
+    text.unwrap_or("(null)")
 }
