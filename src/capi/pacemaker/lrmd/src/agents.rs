@@ -50,7 +50,7 @@ fn fence_agents() -> Vec<CString> {
         let elements = std::iter::successors(found.as_ref(), |each| each.next.as_ref());
         let names = elements.filter(|each| !each.value.is_null());
         let names = names.map(|each| CStr::from_ptr(each.value).to_owned()).collect();
-        foreign::stonith_key_value_freeall(found, 1, 0);
+        foreign::stonith_key_value_freeall(found, 1, 1);
         names
     }
 }
