@@ -13,8 +13,6 @@ use zerocopy::{FromBytes, IntoBytes};
 pub const REQUEST_MAX: usize = 8192 * 128;
 /// Largest event, in bytes (`IPC_DISPATCH_SIZE`).
 pub const EVENT_MAX: usize = 8192 * 128;
-/// Maximum time that [`Connection::receive`] waits for an event, in milliseconds. The caller sleeps for the rest of its timeout.
-const RECEIVE_TIMEOUT: i32 = 1;
 
 /// A connection to a service of the local daemon. It is readable when there are events.
 pub struct Connection {
@@ -78,10 +76,13 @@ impl Connection {
         self.try_command(&[request])?
     }
 
-    /// Copies at most one event into `room`, and returns its length. A mode that waits does so only for about a millisecond.
+    /// Copies at most one event into `room`, and returns its length. A mode that waits only spins briefly; the caller blocks.
     /// The event's notification is read, too, because the caller may never call again.
     pub fn receive(&self, mode: Dispatch, room: &mut [u8]) -> Result<Option<usize>, CsError> {
-        let length = self.next_event(room, if mode.waits() { RECEIVE_TIMEOUT } else { 0 });
+        if mode.waits() {
+            self.client.spin_for_event();
+        }
+        let length = self.next_event(room, 0);
         // the next call reports a lost connection
         let _ignored = self.client.drain_notifications();
         length

@@ -232,6 +232,13 @@ impl Client {
         }
     }
 
+    /// Spins briefly for an event, if that is likely to pay. For callers that block on [`Client::event_fds`] themselves.
+    pub fn spin_for_event(&self) {
+        if let Transport::Rings(rings) = &self.transport {
+            rings.spin_for_event();
+        }
+    }
+
     /// Reads the notification bytes of all received events from the socket, so that [`Client::fd`] is no longer
     /// readable. Does nothing while more events wait, or with datagram sockets. Waits for bytes that have not arrived
     /// yet; `ENOTCONN` if the connection is lost meanwhile.

@@ -5,8 +5,9 @@
 
 use super::POLL_INTERVAL;
 use super::end::{End, errno_of, peek_into, remove};
-use super::setup_socket::{SetupSocket, spin_briefly};
+use super::setup_socket::{SPIN_TIME, SetupSocket};
 use crate::ring::Ring;
+use crate::spin::SeriesSpin;
 use nix::errno::Errno;
 use nix::poll::PollFlags;
 use std::collections::BTreeMap;
@@ -36,6 +37,7 @@ pub(super) struct Rings {
     /// Received events whose notifications are still on the socket.
     unread_notifications: AtomicU64,
 
+    spin: SeriesSpin,
     prefixes: [String; 3],
     server_is_systole: bool,
 }
@@ -72,6 +74,7 @@ impl Rings {
             listeners: Turns::new(),
             events: end(prefixes[2])?,
             unread_notifications: AtomicU64::new(0),
+            spin: SeriesSpin::new(),
             prefixes: prefixes.map(str::to_owned),
             server_is_systole,
         })
@@ -192,7 +195,7 @@ impl Rings {
         let deadline = u64::try_from(timeout).ok().map(|timeout| Instant::now() + Duration::from_millis(timeout));
         let is_ready = || self.replies.ring.has_chunk() || is_set_aside();
         if timeout != 0 {
-            spin_briefly(is_ready);
+            self.spin.spin_until(SPIN_TIME, is_ready);
         }
 
         loop {
@@ -279,13 +282,19 @@ impl Rings {
         ring.has_chunk()
     }
 
+    /// Spins briefly for an event, if that is likely to pay. Returns whether there is one.
+    pub(super) fn spin_for_event(&self) -> bool {
+        let has_event = || self.events.ring.has_chunk();
+        has_event() || self.spin.spin_until(SPIN_TIME, has_event)
+    }
+
     /// Waits for an event, copies it into `event` and returns its length. `EAGAIN` after `timeout` milliseconds (-1: no
     /// limit) or a signal. Its notification may stay on the socket until [`Rings::drain_notifications`].
     pub(super) fn receive_event(&self, setup: &SetupSocket, event: &mut [u8], timeout: i32) -> Result<usize, Errno> {
         let mut turn = self.take_listeners_turn();
         if !self.events.ring.has_chunk() && !self.await_refill() {
             self.read_notifications(setup, true)?;
-            if timeout == 0 || !spin_briefly(|| self.events.ring.has_chunk()) {
+            if timeout == 0 || !self.spin_for_event() {
                 drop(turn);
                 setup.wait_until_ready(timeout, PollFlags::POLLIN)?;
                 turn = self.take_listeners_turn();

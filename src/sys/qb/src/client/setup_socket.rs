@@ -15,12 +15,7 @@ pub(super) fn is_lost(errno: Errno) -> bool {
 }
 
 /// Maximum time to spin before blocking: about the cost of blocking and waking up.
-const SPIN_TIME: Duration = Duration::from_micros(50);
-
-/// Spins until a condition holds, for at most [`SPIN_TIME`]. Returns whether it holds.
-pub(super) fn spin_briefly(condition: impl FnMut() -> bool) -> bool {
-    crate::spin::spin_until(SPIN_TIME, condition)
-}
+pub(super) const SPIN_TIME: Duration = Duration::from_micros(50);
 
 /// Maximum number of requests sent between two checks of the socket, and maximum time: one tick of the kernel's clock.
 /// A check costs as much as a request that needs no system call.
@@ -155,7 +150,7 @@ impl SetupSocket {
             let mut received = receive();
             // the server writes an event first and its byte soon after
             if wait && received == Err(Errno::EAGAIN) {
-                spin_briefly(|| {
+                crate::spin::spin_until(SPIN_TIME, || {
                     received = receive();
                     received != Err(Errno::EAGAIN)
                 });
