@@ -133,9 +133,15 @@ pub fn random() -> u128 {
     u128::from_ne_bytes(bits)
 }
 
-/// Returns a new random UUID (RFC 4122) from the kernel.
+/// Returns a new random UUID (RFC 4122).
 pub fn uuid() -> io::Result<String> {
-    std::fs::read_to_string("/proc/sys/kernel/random/uuid").map(|text| text.trim_end().to_owned())
+    const VERSION_4: u128 = 0x4000_8000 << 48;
+    const FIXED_BITS: u128 = 0xf000_c000 << 48;
+
+    let mut bytes = [0; 16];
+    getrandom::fill(&mut bytes).map_err(|error| io::Error::other(error.to_string()))?;
+    let digits = format!("{:032x}", u128::from_ne_bytes(bytes) & !FIXED_BITS | VERSION_4);
+    Ok([&digits[..8], &digits[8..12], &digits[12..16], &digits[16..20], &digits[20..]].join("-"))
 }
 
 /// Returns a variable of the environment as text, whatever its bytes are.
@@ -152,6 +158,8 @@ mod tests {
     fn uuids_differ() {
         let (one, other) = (uuid().unwrap(), uuid().unwrap());
         assert!(one.len() == 36 && one != other);
+        assert_eq!(&one[13..15], "-4", "the version in {one}");
+        assert!(matches!(&one[18..20], "-8" | "-9" | "-a" | "-b"), "the variant in {one}");
     }
 
     #[test]
