@@ -7,9 +7,13 @@ use crate::schema::{
 use crate::{CibError, Upgraded};
 use core_types::Release;
 use core_xml::Document;
-use std::{cell::RefCell, collections::BTreeMap, sync::Arc};
+use std::{
+    cell::{Cell, RefCell},
+    collections::BTreeMap,
+    sync::Arc,
+};
 
-/// Number of nodes from which on a status section is long.
+/// Number of nodes in status sections that take as long to validate as it takes to find out what the schema allows there.
 const STATUS_MIN: usize = 5000;
 
 /// A catalogue of schemas with the engine that applies them.
@@ -21,6 +25,8 @@ pub struct Schemas<E> {
     lines: RefCell<Vec<Line>>,
     /// Independent parts by schema, if known.
     parts: RefCell<BTreeMap<String, Option<Arc<Parts>>>>,
+    /// How many more nodes of status sections are validated before they are skipped.
+    status_budget: Cell<usize>,
     pub(crate) remembered: RefCell<Option<Remembered>>,
 }
 
@@ -34,6 +40,7 @@ impl<E: Engine> Schemas<E> {
             release: Release::OLDEST,
             lines: RefCell::default(),
             parts: RefCell::default(),
+            status_budget: Cell::new(STATUS_MIN),
             remembered: RefCell::default(),
         }
     }
@@ -100,12 +107,20 @@ impl<E: Engine> Schemas<E> {
         self.matches_named_schema(document, Subject::Tree(short.as_ref().unwrap_or(document)))
     }
 
-    /// Returns a copy of a CIB without the content of a long status section, if the schema allows anything there.
+    /// Returns a copy of a CIB without the content of its status section, if the schema allows anything there. Returns `None`
+    /// until the sections so far had [`STATUS_MIN`] nodes.
     fn without_status(&self, document: &Document) -> Option<Document> {
         let root = document.root();
         let status = document.child(root, Some("status"))?;
-        // finding out what the schema allows takes longer than validating a short section
-        document.walk(status).nodes().nth(STATUS_MIN)?;
+        document.first_child(status)?;
+
+        let budget = self.status_budget.get();
+        let left = budget - document.walk(status).nodes().take(budget).count();
+        self.status_budget.set(left);
+        if left > 0 {
+            return None;
+        }
+
         let place = self.catalogue.index_of(document.attribute(root, "validate-with"))?;
         self.parts(self.catalogue.name(Some(place)))?;
         Some(document.extract_without(root, status))
