@@ -35,7 +35,7 @@ pub fn from_vec(bytes: Vec<u8>) -> String {
 /// Restores the bytes that [`from_bytes`] decoded.
 #[must_use]
 pub fn to_bytes(text: &str) -> Cow<'_, [u8]> {
-    if !text.contains(MARK) {
+    if text.is_ascii() || !text.contains(MARK) {
         return Cow::Borrowed(text.as_bytes());
     }
     let mut bytes = Vec::with_capacity(text.len());
@@ -83,7 +83,7 @@ fn push_byte_stand_ins(bytes: &[u8], text: &mut String) {
 /// Replaces stand-ins of characters with the characters. Keeps stand-ins of bytes, which only [`to_bytes`] can resolve.
 #[must_use]
 pub fn resolve_stand_ins(text: Cow<'_, str>) -> Cow<'_, str> {
-    if !text.contains(MARK) {
+    if text.is_ascii() || !text.contains(MARK) {
         return text;
     }
     let mut resolved = String::with_capacity(text.len());

@@ -317,12 +317,18 @@ unsafe fn attribute_value<'a>(attribute: &ffi::xmlAttr) -> Cow<'a, str> {
 ///
 /// # Safety
 /// `pointer` is null or a string that lives as long as `'a`.
+#[inline]
 unsafe fn text<'a>(pointer: *const u8) -> Cow<'a, str> {
     if pointer.is_null() {
         return Cow::Borrowed("");
     }
     // SAFETY: a string, by the caller's contract
-    from_bytes(unsafe { CStr::from_ptr(pointer.cast::<c_char>()) }.to_bytes())
+    let bytes = unsafe { CStr::from_ptr(pointer.cast::<c_char>()) }.to_bytes();
+    if bytes.is_ascii() {
+        // SAFETY: ASCII is valid UTF-8
+        return Cow::Borrowed(unsafe { str::from_utf8_unchecked(bytes) });
+    }
+    from_bytes(bytes)
 }
 
 /// Converts a text for C. It is cut at the first NUL, which XML can't contain.

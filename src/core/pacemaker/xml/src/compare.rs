@@ -12,7 +12,11 @@ use crate::{
     rank_index::RankIndex,
     walk::Step,
 };
-use std::collections::{HashMap, HashSet};
+use rustc_hash::FxHashSet;
+use std::collections::HashMap;
+
+/// Number of children up to which a search visits all of them, because an index would cost more.
+const SHORT_LIST: usize = 8;
 
 /// Whether the order of attributes is significant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -106,7 +110,7 @@ struct Comparison<'a> {
     order: AttributeOrder,
     found: Differences,
     /// Elements that were already compared. Only one of several equal children is.
-    compared: HashSet<Element>,
+    compared: FxHashSet<Element>,
 }
 
 /// The key by which elements are matched: name, and `id` if present.
@@ -116,7 +120,7 @@ type Key<'a> = (&'a str, Option<&'a str>);
 pub(crate) struct Side<'a> {
     document: &'a Document,
     children: Vec<Element>,
-    /// Index of the first child for each name, and for each name with an `id`.
+    /// Index of the first child for each name, and for each name with an `id`. Empty for a short list.
     first: HashMap<Key<'a>, usize>,
     /// Index of the children that count for positions.
     ranks: RankIndex,
@@ -136,24 +140,26 @@ impl<'a> Comparison<'a> {
     /// Compares two matching elements and their descendants.
     fn run(old: (&'a Document, Element), new: (&'a Document, Element), order: AttributeOrder) -> Differences {
         let found = Differences::default();
-        let mut comparison = Comparison { old: old.0, new: new.0, order, found, compared: HashSet::new() };
-        let mut open = vec![comparison.enter(old.1, new.1)];
+        let mut comparison = Comparison { old: old.0, new: new.0, order, found, compared: FxHashSet::default() };
+        let mut open = Vec::from_iter(comparison.enter(old.1, new.1));
         while let Some(pair) = open.last_mut() {
             if pair.done == pair.old.children.len() {
                 comparison.find_created_and_moved(pair);
                 open.pop();
             } else if let Some((before, after)) = comparison.match_next_old_child(pair) {
-                open.push(comparison.enter(before, after));
+                open.extend(comparison.enter(before, after));
             }
         }
         comparison.found
     }
 
-    /// Compares the attributes of an old element and its new match, and returns the state for comparing their children.
-    fn enter(&mut self, before: Element, after: Element) -> Pair<'a> {
+    /// Compares the attributes of an old element and its new match, and returns the state for comparing their children,
+    /// unless neither has any.
+    fn enter(&mut self, before: Element, after: Element) -> Option<Pair<'a>> {
         self.compared.insert(after);
         self.compare_attributes(before, after);
-        Pair { old: Side::new(self.old, before), new: Side::new(self.new, after), parent: after, done: 0 }
+        self.old.first_child(before).or(self.new.first_child(after))?;
+        Some(Pair { old: Side::new(self.old, before), new: Side::new(self.new, after), parent: after, done: 0 })
     }
 
     /// Looks up the next old child among the new ones. Returns it with its match, unless that was compared already.
@@ -198,6 +204,10 @@ impl<'a> Comparison<'a> {
 
     /// Records the differing attributes of an old element and its new match, if there are any.
     fn compare_attributes(&mut self, before: Element, after: Element) {
+        if self.old.attributes(before).eq(self.new.attributes(after)) {
+            return;
+        }
+
         let old: Vec<Attribute<'_>> = self.old.attributes(before).collect();
         let new: Vec<Attribute<'_>> = self.new.attributes(after).collect();
         let differing = Differing::of(&old, &new, self.order);
@@ -256,7 +266,8 @@ impl<'a> Side<'a> {
         let is_text = |child: &Element| matches!(document.kind(*child), Kind::Text(_));
         let children: Vec<Element> = document.children(parent).filter(|child| !is_text(child)).collect();
         let mut first = HashMap::new();
-        for (index, child) in children.iter().enumerate() {
+        let indexed = if children.len() > SHORT_LIST { &children[..] } else { &[] };
+        for (index, child) in indexed.iter().enumerate() {
             if let Some(name) = document.name(*child) {
                 first.entry((name, None)).or_insert(index);
                 if let Some(id) = document.id(*child) {
@@ -268,6 +279,15 @@ impl<'a> Side<'a> {
         Side { document, children, first, ranks }
     }
 
+    /// Returns the index of the first element with a name, and with an `id` if one is given.
+    fn first_with(&self, name: &str, id: Option<&str>) -> Option<usize> {
+        if self.children.len() > SHORT_LIST {
+            return self.first.get(&(name, id)).copied();
+        }
+        let has_id = |child: Element| id.is_none() || self.document.id(child) == id;
+        self.children.iter().position(|child| self.document.is_named(*child, name) && has_id(*child))
+    }
+
     /// Returns the child that matches a node of a document, regardless of positions. Comments match by text only.
     pub(crate) fn find_like(&self, document: &Document, node: Element) -> Option<Element> {
         let same = |child: &Element| match (document.kind(node), self.document.kind(*child)) {
@@ -275,7 +295,7 @@ impl<'a> Side<'a> {
             (one, other) => one == other,
         };
         match document.kind(node) {
-            Kind::Element(name) => self.first.get(&(name, document.id(node))).map(|index| self.children[*index]),
+            Kind::Element(name) => self.first_with(name, document.id(node)).map(|index| self.children[index]),
             _ => self.children.iter().copied().find(same),
         }
     }
@@ -284,7 +304,7 @@ impl<'a> Side<'a> {
     fn find(&self, other: &Side<'_>, index: usize) -> Option<usize> {
         let child = other.children[index];
         match other.document.kind(child) {
-            Kind::Element(name) => self.first.get(&(name, other.document.id(child))).copied(),
+            Kind::Element(name) => self.first_with(name, other.document.id(child)),
             Kind::Comment(comment) => {
                 let found = self.ranks.at(other.ranks.before(index))?;
                 match self.document.kind(self.children[found]) {

@@ -49,8 +49,8 @@ pub use node::{Attribute, Element, Kind};
 pub use outline::Outline;
 pub use parse::ParseError;
 pub use patchset::{
-    DIFFERENCE_MARKER, PatchError, Patchset, PathStep, Version, patch_paths, patch_versions, patch_versions_in,
-    patch_versions_or, v1_changes_configuration,
+    DIFFERENCE_MARKER, PatchError, PatchPath, Patchset, PathStep, Reach, Version, patch_paths, patch_versions,
+    patch_versions_in, patch_versions_or, v1_changes_configuration,
 };
 pub use text::{Attributes, Escapes, Form};
 pub use version::compare_versions;

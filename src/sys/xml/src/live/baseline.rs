@@ -7,8 +7,9 @@ use super::Node;
 use crate::node;
 use core_types::text::from_bytes;
 use core_xml::{Document, Element, Kind};
+use rustc_hash::{FxHashMap, FxHashSet};
 use std::{
-    collections::{HashMap, HashSet},
+    collections::HashMap,
     ptr::without_provenance_mut,
     sync::atomic::{AtomicUsize, Ordering},
 };
@@ -17,9 +18,11 @@ use std::{
 #[derive(Debug)]
 pub struct Baseline {
     document: Document,
-    ids: HashMap<usize, Element>,
-    /// The private field of the known nodes. A new node at the address of a freed one does not have it.
-    stamp: usize,
+    /// The address and the copy of each known node.
+    known: Vec<(usize, Element)>,
+    /// The private field of the first known node, from which those of the others count up. A new node at the address of a freed
+    /// one does not have it.
+    first_stamp: usize,
 }
 
 impl Baseline {
@@ -27,14 +30,16 @@ impl Baseline {
     #[must_use]
     pub fn new(root: Node, document: Document) -> Baseline {
         static STAMPS: AtomicUsize = AtomicUsize::new(1);
-        let stamp = STAMPS.fetch_add(1, Ordering::Relaxed);
         let copies = document.walk(document.root()).nodes().filter(|id| is_compared_id(&document, *id));
-        let mut ids = HashMap::new();
-        for (node, id) in root.walk().filter(|node| is_compared(*node)).zip(copies) {
-            node.set_private(without_provenance_mut(stamp));
-            ids.insert(node.as_ptr().addr(), id);
+        let mut known: Vec<(usize, Element)> = copies.map(|id| (0, id)).collect();
+
+        let first_stamp = STAMPS.fetch_add(known.len(), Ordering::Relaxed);
+        let nodes = root.walk().filter(|node| is_compared(*node));
+        for (index, (node, (address, _))) in nodes.zip(&mut known).enumerate() {
+            node.set_private(without_provenance_mut(first_stamp.wrapping_add(index)));
+            *address = node.as_ptr().addr();
         }
-        Baseline { document, ids, stamp }
+        Baseline { document, known, first_stamp }
     }
 
     /// Returns the document as it was.
@@ -47,11 +52,21 @@ impl Baseline {
     pub fn replay(&self, root: Node, document: &mut Document) {
         let mut open = vec![(root, document.root())];
         while let Some((element, id)) = open.pop() {
-            if let Some(new) = element.read_attributes() {
+            if !element.has_attributes_of(document, id)
+                && let Some(new) = element.read_attributes()
+            {
                 assign_attributes(document, id, &new);
             }
+            if self.has_same_children(element, document, id) {
+                // the last child comes last, as below
+                let first = open.len();
+                open.extend(element.elements().zip(document.elements(id)));
+                open[first..].reverse();
+                continue;
+            }
+
             let children = self.pair_children(element, document, id);
-            let kept: HashSet<Element> = children.iter().filter_map(|(_, id)| *id).collect();
+            let kept: FxHashSet<Element> = children.iter().filter_map(|(_, id)| *id).collect();
             let gone = document.children(id).filter(|old| is_compared_id(document, *old) && !kept.contains(old));
             for old in gone.collect::<Vec<_>>() {
                 document.remove(old);
@@ -64,18 +79,29 @@ impl Baseline {
         }
     }
 
+    /// Returns the copy of a node, unless the node is new.
+    fn copy_of(&self, node: Node) -> Option<Element> {
+        let (address, id) = *self.known.get(node.private().addr().wrapping_sub(self.first_stamp))?;
+        (address == node.as_ptr().addr()).then_some(id)
+    }
+
+    /// Returns whether an element still has exactly its old children, in their order.
+    fn has_same_children(&self, element: Node, document: &Document, id: Element) -> bool {
+        let new = element.children().filter(|child| is_compared(*child));
+        let kept = new.map(|child| self.copy_of(child).filter(|old| is_same_kind(child, document, *old)));
+        kept.eq(document.children(id).filter(|old| is_compared_id(document, *old)).map(Some))
+    }
+
     /// Returns an element's children, each with the old child that it continues. These keep their order. A new element continues a
     /// deleted one if no other old child has its name and `id`.
     fn pair_children(&self, element: Node, document: &Document, id: Element) -> Vec<(Node, Option<Element>)> {
-        let places: HashMap<Element, usize> = document.children(id).zip(0..).collect();
-        let known = |child: Node| {
-            let old = self.ids.get(&child.as_ptr().addr()).filter(|_| child.private().addr() == self.stamp);
-            old.copied().filter(|old| places.contains_key(old) && is_same_kind(child, document, *old))
-        };
+        let places: FxHashMap<Element, usize> = document.children(id).zip(0..).collect();
+        let known =
+            |child| self.copy_of(child).filter(|old| places.contains_key(old) && is_same_kind(child, document, *old));
         let mut children: Vec<_> =
             element.children().filter(|child| is_compared(*child)).map(|child| (child, known(child))).collect();
         if children.iter().any(|(_, old)| old.is_none()) {
-            let present: HashSet<Element> = children.iter().filter_map(|(_, old)| *old).collect();
+            let present: FxHashSet<Element> = children.iter().filter_map(|(_, old)| *old).collect();
             let mut deleted = HashMap::new();
             for old in document.elements(id) {
                 let key = (document.name(old).unwrap_or_default().to_owned(), document.id(old).map(str::to_owned));
@@ -108,7 +134,8 @@ fn is_compared_id(document: &Document, id: Element) -> bool {
 fn is_same_kind(node: Node, document: &Document, id: Element) -> bool {
     match node.comment() {
         Some(comment) => document.kind(id) == Kind::Comment(&from_bytes(comment.to_bytes())),
-        None => document.is_named(id, &from_bytes(node.name().to_bytes())),
+        // SAFETY: a living node
+        None => document.is_named(id, &unsafe { node::name(node.as_ptr()) }),
     }
 }
 

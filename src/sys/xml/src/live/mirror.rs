@@ -1,27 +1,36 @@
 //! Changes a tree of libxml2 with code that works on documents, at a cost that depends on the change and not on the tree.
 //!
-//! A mirror is a document with the elements that were opened. Of their other children it has only the names and ids. After a
-//! change, the opened elements are written back. Nodes that are still there keep their addresses.
+//! A mirror is a document with the elements that were opened. Their other children are left out, or only hold their
+//! positions. After a change, the opened elements are written back. Nodes that are still there keep their addresses.
 
-use super::{Node, Values};
+use super::{
+    Node, Values,
+    branches::{Branches, Rest},
+};
 use crate::{
     node::{self, c_text},
     tree::build_nodes,
 };
 use core_types::text::from_bytes;
-use core_xml::{Document, Element, PatchError, PathStep, patch_paths};
-use std::{
-    collections::{HashMap, HashSet},
-    ptr::null_mut,
-};
+use core_xml::{Document, Element, PatchError, PatchPath, Reach, patch_paths};
+use rustc_hash::{FxHashMap, FxHashSet};
+use std::ptr::null_mut;
 
 /// A document that stands for an element of libxml2 and some of its descendants.
 #[derive(Debug)]
 pub struct Mirror {
     document: Document,
     top: Node,
-    nodes: HashMap<Element, Node>,
-    opened: HashSet<Element>,
+    nodes: FxHashMap<Element, Node>,
+    opened: FxHashMap<Element, Children>,
+}
+
+/// Which children of an opened element the mirror has.
+#[derive(Debug)]
+enum Children {
+    All,
+    /// Only these. A change may delete them, but must not depend on positions.
+    Only(Vec<Element>),
 }
 
 impl Mirror {
@@ -29,67 +38,91 @@ impl Mirror {
     #[must_use]
     pub fn whole(top: Node) -> Option<Mirror> {
         let mut mirror = Mirror::closed(top)?;
-        let mut closed = vec![mirror.document.root()];
-        while let Some(element) = closed.pop() {
-            mirror.open(element);
-            closed.extend(mirror.document.elements(element));
+        let mut closed = vec![(mirror.document.root(), top)];
+        while let Some((id, element)) = closed.pop() {
+            for child in element.children() {
+                let copy = mirror.add(id, child);
+                closed.extend(child.is_element().then_some((copy, child)));
+            }
+            mirror.open(id, Children::All);
         }
         Some(mirror)
     }
 
-    /// Mirrors an element and all those on some paths. The first step of each path stands for the element itself.
-    fn along(top: Node, paths: &[Vec<PathStep<'_>>]) -> Option<Mirror> {
+    /// Mirrors what the changes on some paths depend on. The first step of each path stands for the element itself.
+    fn along(top: Node, paths: &[PatchPath<'_>]) -> Option<Mirror> {
+        if paths.iter().any(|path| path.reach == Reach::Document) {
+            return Mirror::whole(top);
+        }
+
         let mut mirror = Mirror::closed(top)?;
-        let below_top: Vec<&[PathStep<'_>]> = paths.iter().filter_map(|path| path.get(1..)).collect();
-        let mut closed = vec![(mirror.document.root(), below_top)];
-        while let Some((element, paths)) = closed.pop() {
-            mirror.open(element);
-            let mut by_step: HashMap<PathStep<'_>, Vec<&[PathStep<'_>]>> = HashMap::new();
-            for (step, rest) in paths.into_iter().filter_map(<[_]>::split_first) {
-                by_step.entry(*step).or_default().push(rest);
-            }
-            for child in mirror.document.elements(element) {
-                let name = mirror.document.name(child).unwrap_or_default();
-                let ids = [Some(None), mirror.document.id(child).map(Some)].into_iter().flatten();
-                let rests: Vec<_> =
-                    ids.filter_map(|id| by_step.get(&PathStep { name, id })).flatten().copied().collect();
+        let below_top = paths.iter().filter_map(|path| Some(Rest { steps: path.steps.get(1..)?, reach: path.reach }));
+        let mut closed = vec![(mirror.document.root(), top, below_top.collect::<Vec<_>>())];
+        while let Some((id, element, paths)) = closed.pop() {
+            let needs_positions = paths.iter().any(|path| path.needs_positions());
+            let mut branches = Branches::of(paths);
+            let mut reached = Vec::new();
+            for child in element.children() {
+                if branches.is_done() && !needs_positions {
+                    break;
+                }
+                let rests = branches.follow(child);
                 if !rests.is_empty() {
-                    closed.push((child, rests));
+                    let copy = mirror.add(id, child);
+                    reached.push(copy);
+                    closed.push((copy, child, rests));
+                } else if needs_positions {
+                    mirror.hold_position(id, child);
                 }
             }
+            mirror.open(id, if needs_positions { Children::All } else { Children::Only(reached) });
         }
+        Some(mirror)
+    }
+
+    /// Mirrors an element and the positions of its children.
+    fn top_only(top: Node) -> Option<Mirror> {
+        let mut mirror = Mirror::closed(top)?;
+        let root = mirror.document.root();
+        top.children().for_each(|child| mirror.hold_position(root, child));
+        mirror.open(root, Children::All);
         Some(mirror)
     }
 
     fn closed(top: Node) -> Option<Mirror> {
         let document = top.is_element().then(|| Document::new(&from_bytes(top.name().to_bytes())))?;
-        Some(Mirror { nodes: HashMap::from([(document.root(), top)]), document, top, opened: HashSet::new() })
+        let nodes = FxHashMap::from_iter([(document.root(), top)]);
+        Some(Mirror { document, top, nodes, opened: FxHashMap::default() })
     }
 
-    /// Reads an element's attributes, and the names and ids of its children.
-    fn open(&mut self, id: Element) {
-        let (element, document) = (self.nodes[&id], &mut self.document);
-        self.opened.insert(id);
-        document.remove_attribute(id, "id");
-        // SAFETY: a living element
-        unsafe { node::read_attributes(element.as_ptr(), document, id) };
-        for child in element.children() {
-            let copy = if child.is_element() {
-                // SAFETY: a living element
-                let key = unsafe { node::attribute(child.as_ptr(), "id") };
-                document.append_element_with(
-                    id,
-                    &from_bytes(child.name().to_bytes()),
-                    key.as_deref().map(|key| ("id", key)),
-                )
-            } else if let Some(comment) = child.comment() {
-                document.append_comment(id, &from_bytes(comment.to_bytes()))
-            } else {
-                // only its position matters
-                document.append_text(id, "")
-            };
-            self.nodes.insert(copy, child);
+    /// Appends the copy of a child, without attributes or content.
+    fn add(&mut self, parent: Element, child: Node) -> Element {
+        let copy = if child.is_element() {
+            // SAFETY: a living element
+            self.document.append_element(parent, &unsafe { node::name(child.as_ptr()) })
+        } else if let Some(comment) = child.comment() {
+            self.document.append_comment(parent, &from_bytes(comment.to_bytes()))
+        } else {
+            self.document.append_text(parent, "")
+        };
+        self.nodes.insert(copy, child);
+        copy
+    }
+
+    /// Appends a node that takes a child's position. No path finds it, unless the child is a comment.
+    fn hold_position(&mut self, parent: Element, child: Node) {
+        if child.is_element() {
+            self.nodes.insert(self.document.append_text(parent, ""), child);
+        } else {
+            self.add(parent, child);
         }
+    }
+
+    /// Reads the attributes of an element whose children were added.
+    fn open(&mut self, id: Element, children: Children) {
+        // SAFETY: a living element
+        unsafe { node::read_attributes(self.nodes[&id].as_ptr(), &mut self.document, id) };
+        self.opened.insert(id, children);
     }
 
     /// Changes the document with tracking, and then the tree.
@@ -110,14 +143,22 @@ impl Mirror {
         let mut open = vec![(self.document.root(), self.top)];
         while let Some((id, element)) = open.pop() {
             self.write_attributes(id, element, values);
-            let mut children = Vec::new();
-            for child in self.document.children(id) {
-                let known = self.nodes.get(&child).copied();
-                open.extend(known.filter(|_| self.opened.contains(&child)).map(|known| (child, known)));
+            let opened = self.document.elements(id).filter(|child| self.opened.contains_key(child));
+            open.extend(opened.map(|child| (child, self.nodes[&child])));
+
+            if let Some(Children::Only(reached)) = self.opened.get(&id) {
+                for gone in reached.iter().filter(|child| self.document.parent(**child).is_none()) {
+                    // SAFETY: not used again, by the caller's contract
+                    unsafe { self.nodes[gone].remove() };
+                }
+                continue;
+            }
+            let node_of = |child| {
                 let create =
                     || build_nodes(&self.document, child, element.document_ptr(), values, usize::MAX).map(Node);
-                children.extend(known.or_else(create));
-            }
+                self.nodes.get(&child).copied().or_else(create)
+            };
+            let children: Vec<Node> = self.document.children(id).filter_map(node_of).collect();
             // SAFETY: documents keep nodes below their parents; the caller's contract covers the deleted ones
             unsafe { set_children(element, &children) };
         }
@@ -126,6 +167,10 @@ impl Mirror {
 
     /// Gives an element the attributes of its copy. Those that keep their value and position are not touched.
     fn write_attributes(&self, id: Element, element: Node, values: Values) {
+        if element.has_attributes_of(&self.document, id) {
+            return;
+        }
+
         let Some(old) = element.read_attributes() else { return };
         let pairs = old.attributes(old.root()).zip(self.document.attributes(id));
         let in_place = pairs.take_while(|(old, new)| old.name() == new.name()).count();
@@ -148,7 +193,7 @@ unsafe fn set_children(element: Node, children: &[Node]) {
     if element.children().eq(children.iter().copied()) {
         return;
     }
-    let kept: HashSet<Node> = children.iter().copied().collect();
+    let kept: FxHashSet<Node> = children.iter().copied().collect();
     for gone in element.children().filter(|child| !kept.contains(child)) {
         // SAFETY: not used again, by the caller's contract
         unsafe { gone.remove() };
@@ -189,7 +234,7 @@ pub unsafe fn apply_patchset(
             Ok(())
         };
         // SAFETY: the caller's contract, passed on
-        return unsafe { Mirror::closed(cib).ok_or_else(not_an_element)?.change(values, replace) };
+        return unsafe { Mirror::top_only(cib).ok_or_else(not_an_element)?.change(values, replace) };
     };
     let mirror = Mirror::along(cib, &paths).ok_or_else(not_an_element)?;
     let digest = patchset.attribute(patchset.root(), "digest").map(str::to_owned);

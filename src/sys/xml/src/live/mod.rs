@@ -5,6 +5,8 @@
 
 mod attached;
 mod baseline;
+mod branches;
+mod compare;
 mod mirror;
 mod search;
 mod text;
@@ -218,9 +220,10 @@ impl Node {
         successors(NonNull::new(first), |attribute| NonNull::new(unsafe { attribute.as_ref() }.next))
     }
 
+    #[inline]
     fn property(self, name: &CStr) -> Option<NonNull<ffi::xmlAttr>> {
         // SAFETY: an attribute's name is a string
-        self.properties().find(|attribute| unsafe { c_str(attribute.as_ref().name) } == Some(name))
+        self.properties().find(|attribute| unsafe { compare::is_text(attribute.as_ref().name, name.to_bytes()) })
     }
 
     /// Returns the address of an attribute's value, or null. It is valid until the attribute changes.
@@ -240,9 +243,17 @@ impl Node {
     /// Returns the names and values of the attributes that have a value.
     #[must_use]
     pub fn attributes(self) -> Vec<(CString, CString)> {
+        self.attributes_where(|_, _| true)
+    }
+
+    /// Does the same for those whose name and value `is_wanted` accepts. It captures no node, so it cannot change them.
+    #[must_use]
+    #[inline]
+    pub fn attributes_where(self, is_wanted: fn(&CStr, &CStr) -> bool) -> Vec<(CString, CString)> {
         let copy = |attribute: NonNull<ffi::xmlAttr>| {
             // SAFETY: the strings of a living attribute, which are copied at once
-            unsafe { Some((c_str(attribute.as_ref().name)?.to_owned(), c_str(value_of(attribute))?.to_owned())) }
+            let (name, value) = unsafe { (c_str(attribute.as_ref().name)?, c_str(value_of(attribute))?) };
+            is_wanted(name, value).then(|| (name.to_owned(), value.to_owned()))
         };
         self.properties().filter_map(copy).collect()
     }
@@ -251,7 +262,7 @@ impl Node {
     pub fn set(self, name: &CStr, value: impl Into<CString>) -> *const c_char {
         // C callers may pass the old value or a part of it, which libxml2 frees before it reads the new one.
         let value = value.into();
-        if self.value(name).as_ref() == Some(&value) {
+        if self.has_value(name, Some(&value)) {
             return self.value_ptr(name);
         }
         // SAFETY: xmlSetProp(): a node of any kind, and strings

@@ -6,7 +6,7 @@
 use super::Text;
 use capi_ffi::pacemaker::entry;
 use core_cib::{Access, Cib};
-use core_xml::{AttributeOrder, Document};
+use core_xml::{AttributeOrder, Document, Element};
 use sys_xml::{
     live::{Baseline, Node},
     node::read_with_nodes,
@@ -96,30 +96,46 @@ fn access(source: Option<Node>, user: &str) -> Access {
     Access::of(&cib.unwrap_or_else(|| Document::new("cib")), user, &|group| sys_os::is_listed_in_group(user, group))
 }
 
+/// Reads the document of `root`, and returns it with the copy of one of its elements.
+fn read_around(root: Node, element: Node) -> Option<(Document, Element)> {
+    if element == root {
+        let document = root.read()?;
+        let top = document.root();
+        return Some((document, top));
+    }
+    // SAFETY: a living tree
+    let read = unsafe { read_with_nodes(root.as_ptr()) }?;
+    let (&copy, _) = read.nodes.iter().find(|(_, node)| **node == element.as_ptr())?;
+    Some((read.document, copy))
+}
+
 /// Makes the differences between two elements the tracked changes of the new one's document. Does nothing unless they have the
 /// same name and id.
 fn compare(old: Node, new: Node, order: AttributeOrder) -> Option<()> {
     let is_same = old.name() == new.name() && old.value(c"id") == new.value(c"id");
     let (old, root) = (old.read().filter(|_| is_same)?, new.root()?);
-    // SAFETY: a living tree
-    let read = unsafe { read_with_nodes(root.as_ptr()) }?;
-    let (mut after, (&top, _)) = (read.document, read.nodes.iter().find(|(_, node)| **node == new.as_ptr())?);
-    let mut before = after.clone();
-    let old_top = before.replace(top, &old, old.root());
-    let replace = |document: &mut Document| {
-        document.replace(old_top, &after, top);
-    };
+    let (mut after, top) = read_around(root, new)?;
     let (access, mut is_denied) = match root.detach::<State>() {
         Some(State::Tracked(tracking)) => (tracking.access, tracking.is_denied),
         _ => (None, false),
     };
-    is_denied |= access.as_ref().is_some_and(|access| !access.allows(before.clone(), replace));
+
+    // Access rules and changes below the root need the whole document as it was.
+    if access.is_some() || new != root {
+        let mut before = after.clone();
+        let old_top = before.replace(top, &old, old.root());
+        let replace = |document: &mut Document| {
+            document.replace(old_top, &after, top);
+        };
+        is_denied |= access.as_ref().is_some_and(|access| !access.allows(before.clone(), replace));
+        if new != root {
+            before.track();
+            replace(&mut before);
+            after = before;
+        }
+    }
     if new == root {
         after.infer_changes(&old, order);
-    } else {
-        before.track();
-        replace(&mut before);
-        after = before;
     }
     root.attach(State::Tracked(Box::new(Tracking { baseline: Baseline::new(root, after), access, is_denied })));
     Some(())
@@ -161,6 +177,10 @@ unsafe extern "C-unwind" fn xml_tracking_changes(node: Option<Node>) -> bool {
 #[entry(on_panic = true)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn xml_document_dirty(node: Option<Node>) -> bool {
+    // The result of a comparison stays a change, whatever happens to the tree afterwards.
+    if with_tracking(node, |tracking, _| tracking.baseline.document().is_dirty()) == Some(true) {
+        return true;
+    }
     match node.and_then(Node::root).map(changes) {
         Some(Changes::New) => true,
         Some(Changes::Tracked(document)) => document.is_dirty(),

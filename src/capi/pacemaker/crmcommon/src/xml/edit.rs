@@ -19,14 +19,6 @@ fn contents(parent: Option<Node>) -> impl Iterator<Item = Node> {
     parent.into_iter().flat_map(Node::children).filter(|child| !child.is_text())
 }
 
-fn is_same_ignoring_case(one: &CStr, other: &CStr) -> bool {
-    one.to_bytes().eq_ignore_ascii_case(other.to_bytes())
-}
-
-fn has_value_ignoring_case(node: Node, name: &CStr, value: &CStr) -> bool {
-    node.value(name).is_some_and(|found| is_same_ignoring_case(&found, value))
-}
-
 /// Sets an attribute. Evaluates increments such as `score++` if it exists.
 fn assign(node: Node, name: &CStr, value: &CStr) {
     let sum = node.value(name).and_then(|old| evaluate_increment(&decode(name), Some(&decode(&old)), &decode(value)));
@@ -49,7 +41,7 @@ fn create_with_text(parent: Option<Node>, name: Text, text: Text) -> Option<Node
 /// No handle of a deleted node is used again.
 pub(super) unsafe fn prune(top: Node) -> bool {
     let is_reference = |node: Node| {
-        [c"resource_ref", c"obj_ref", c"role", c"role_ref"].iter().any(|name| is_same_ignoring_case(node.name(), name))
+        [c"resource_ref", c"obj_ref", c"role", c"role_ref"].iter().any(|name| node.is_named_ignoring_case(name))
     };
     let is_empty = |node: Node| {
         !is_reference(node)
@@ -139,7 +131,7 @@ unsafe extern "C-unwind" fn add_message_xml(message: Option<Node>, field: Text, 
 #[entry(on_panic = None)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn get_message_xml(message: Option<Node>, field: Text) -> Option<Node> {
-    contents(message?.elements().find(|child| field.get().is_none_or(|field| child.name() == field))).next()
+    contents(message?.elements().find(|child| field.get().is_none_or(|field| child.is_named(field)))).next()
 }
 
 /// `xmlDoc`.
@@ -178,7 +170,7 @@ unsafe extern "C-unwind" fn xml_get_path(node: Option<Node>) -> *mut c_char {
 #[entry(on_panic = None)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn first_named_child(parent: Option<Node>, name: Text) -> Option<Node> {
-    parent?.elements().find(|child| name.get().is_none_or(|name| child.name() == name))
+    parent?.elements().find(|child| name.get().is_none_or(|name| child.is_named(name)))
 }
 
 /// Returns the next sibling element with the same name.
@@ -194,7 +186,7 @@ unsafe extern "C-unwind" fn crm_next_same_xml(node: Option<Node>) -> Option<Node
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn find_xml_node(parent: Option<Node>, name: Text, must_find: gboolean) -> Option<Node> {
     let name = name.get()?;
-    let found = contents(parent).find(|child| child.name() == name);
+    let found = contents(parent).find(|child| child.is_named(name));
     if found.is_none() && must_find != 0 {
         let parent = parent.as_ref().map_or(c"NULL", Node::name);
         log!(Warning, c"find_xml_node", "Could not find {} in {}.", decode(name), decode(parent));
@@ -206,8 +198,9 @@ unsafe extern "C-unwind" fn find_xml_node(parent: Option<Node>, name: Text, must
 #[entry(on_panic = None)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn find_entity(parent: Option<Node>, name: Text, id: Text) -> Option<Node> {
-    let has_id = |child: &Node| id.get().is_none_or(|id| child.value(c"id").as_deref() == Some(id));
-    contents(parent).filter(|child| name.get().is_none_or(|name| child.name() == name)).find(has_id)
+    let (name, id) = (name.get(), id.get());
+    let has_id = |child: &Node| id.is_none_or(|id| child.has_value(c"id", Some(id)));
+    contents(parent).filter(|child| name.is_none_or(|name| child.is_named(name))).find(has_id)
 }
 
 /// Collects copies of the matching nodes from `top` down. Returns their number.
@@ -222,11 +215,10 @@ unsafe extern "C-unwind" fn find_xml_children(
     enters_matches: gboolean,
 ) -> c_int {
     let Some((copies, top)) = copies.zip(top) else { return 0 };
+    let (name, field, value) = (name.get(), field.get(), value.get());
     let matches = |node: Node| {
-        let has_value = |value| field.get().is_some_and(|field| has_value_ignoring_case(node, field, value));
-        !node.is_text()
-            && name.get().is_none_or(|name| is_same_ignoring_case(node.name(), name))
-            && value.get().is_none_or(has_value)
+        let has_value = |value| field.is_some_and(|field| node.has_value_ignoring_case(field, value));
+        !node.is_text() && name.is_none_or(|name| node.is_named_ignoring_case(name)) && value.is_none_or(has_value)
     };
     let found: Vec<Node> =
         top.walk_into(|node| enters_matches != 0 || !matches(node)).filter(|node| matches(*node)).collect();
@@ -258,8 +250,9 @@ unsafe extern "C-unwind" fn copy_in_properties(target: Option<Node>, source: Opt
 #[entry]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn fix_plus_plus_recursive(top: Option<Node>) {
+    let may_increment = |_: &CStr, value: &CStr| value.to_bytes().contains(&b'+');
     for node in top.into_iter().flat_map(Node::walk) {
-        for (name, value) in node.attributes() {
+        for (name, value) in node.attributes_where(may_increment) {
             if let Some(sum) = evaluate_increment(&decode(&name), None, &decode(&value)) {
                 node.set(&name, c_text(&sum));
             }
@@ -272,8 +265,9 @@ unsafe extern "C-unwind" fn fix_plus_plus_recursive(top: Option<Node>) {
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn update_xml_child(top: Option<Node>, update: Option<Node>) -> gboolean {
     let Some((top, update)) = top.zip(update) else { return GFALSE };
-    let id = update.value(c"id");
-    let found = top.walk().find(|node| node.is_element() && node.name() == update.name() && node.value(c"id") == id);
+    let (name, id) = (update.name(), update.value(c"id"));
+    let found =
+        top.walk().find(|node| node.is_element() && node.is_named(name) && node.has_value(c"id", id.as_deref()));
     let Some((mirror, data)) = found.and_then(Mirror::whole).zip(update.read()) else { return GFALSE };
     // SAFETY: a merge deletes nothing
     let merged = unsafe { mirror.change(Values::Plain, |target| core_cib::merge_into(target, target.root(), &data)) };
@@ -292,9 +286,9 @@ unsafe extern "C-unwind" fn replace_xml_child(
     let Some((top, update)) = top.zip(update) else { return GFALSE };
     let (id, wanted) = (update.value(c"id"), if delete_only == 0 { Vec::new() } else { update.attributes() });
     let is_target = |node: &Node| {
-        is_same_ignoring_case(node.name(), update.name())
-            && (id.is_none() || node.value(c"id") == id)
-            && wanted.iter().all(|(name, value)| has_value_ignoring_case(*node, name, value))
+        node.is_named_ignoring_case(update.name())
+            && (id.is_none() || node.has_value(c"id", id.as_deref()))
+            && wanted.iter().all(|(name, value)| node.has_value_ignoring_case(name, value))
     };
     let mut candidates = top.walk().skip(parent.is_none().into()).filter(|node| !node.is_text());
     let Some(found) = candidates.find(is_target) else { return GFALSE };

@@ -2,6 +2,7 @@
 
 use super::{
     PatchError, Version, failed, format, patch_versions_or,
+    paths::{PathStep, path_steps},
     positions::{Cursor, Departures},
 };
 use crate::{
@@ -12,24 +13,7 @@ use crate::{
     node::{Element, Kind},
     text::Escapes,
 };
-use std::collections::HashMap;
-
-/// A step of a patchset's path: the name of an element, and its `id` if the path contains it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct PathStep<'a> {
-    /// The element's name.
-    pub name: &'a str,
-    /// The element's `id`.
-    pub id: Option<&'a str>,
-}
-
-/// Returns the paths of a patchset's changes, or `None` unless it has format 2. Without its digest, such a patchset needs only
-/// the elements on these paths, and the names and ids of their children.
-#[must_use]
-pub fn patch_paths(patchset: &Document) -> Option<Vec<Vec<PathStep<'_>>>> {
-    let paths = patchset.elements(patchset.root()).filter_map(|change| path_steps(patchset.attribute(change, "path")?));
-    (format(patchset) == 2).then(|| paths.collect())
-}
+use rustc_hash::FxHashMap;
 
 impl Document {
     /// Applies a patchset (`xml_apply_patchset()`). Without tracking, it is applied completely or not at all. With tracking, the
@@ -144,7 +128,7 @@ impl Document {
             }
         }
         insertions.sort_by_key(|(position, ..)| *position);
-        let mut cursors = HashMap::new();
+        let mut cursors = FxHashMap::default();
         for (position, change, node) in insertions {
             let target = usize::try_from(position).unwrap_or(0);
             if !self.is_attached(node) {
@@ -169,7 +153,7 @@ impl Document {
         parent: Element,
         target: usize,
         (patchset, created): (&Document, Element),
-        cursors: &mut HashMap<Element, Cursor>,
+        cursors: &mut FxHashMap<Element, Cursor>,
     ) -> Result<(), PatchError> {
         self.check_depth(parent, patchset, created)?;
         let cursor = cursors.entry(parent).or_insert_with(|| Cursor::new(self, parent));
@@ -188,7 +172,7 @@ impl Document {
     }
 
     /// Moves a node to a position among its siblings, or to the end if there are fewer. Returns its new position.
-    fn move_to(&mut self, node: Element, target: usize, cursors: &mut HashMap<Element, Cursor>) -> usize {
+    fn move_to(&mut self, node: Element, target: usize, cursors: &mut FxHashMap<Element, Cursor>) -> usize {
         let Some(parent) = self.parent(node) else { return 0 };
         let cursor = cursors.entry(parent).or_insert_with(|| Cursor::new(self, parent));
         let next = cursor.advance(self, target, Some(node));
@@ -249,25 +233,4 @@ impl Document {
 /// precedence.
 fn is_increased(from: Version, to: Version) -> bool {
     to.admin_epoch > from.admin_epoch || to.epoch > from.epoch || to.num_updates > from.num_updates
-}
-
-/// Splits a path such as `/a/b[@id='x']` into steps. An id may contain anything but `']`.
-fn path_steps(path: &str) -> Option<Vec<PathStep<'_>>> {
-    let mut steps = Vec::new();
-    let mut rest = path;
-    while !rest.is_empty() {
-        rest = rest.strip_prefix('/')?;
-        let end = rest.find(['/', '[']).unwrap_or(rest.len());
-        let (name, after) = rest.split_at(end);
-        let (id, after) = match after.strip_prefix("[@id='") {
-            Some(quoted) => {
-                let (id, after) = quoted.split_once("']")?;
-                (Some(id), after)
-            }
-            None => (None, after),
-        };
-        steps.push(PathStep { name, id });
-        rest = after;
-    }
-    Some(steps)
 }

@@ -5,11 +5,12 @@
 
 mod apply;
 mod create;
+mod paths;
 mod positions;
 mod v1;
 
-pub use apply::{PathStep, patch_paths};
 pub use create::Patchset;
+pub use paths::{PatchPath, PathStep, Reach, patch_paths};
 pub use v1::{MARKER as DIFFERENCE_MARKER, v1_changes_configuration};
 
 use crate::{document::Document, node::Element};

@@ -1,14 +1,14 @@
 //! Positions among siblings while a patchset is applied. Counting from the first child for each change would be quadratic.
 
 use crate::{document::Document, node::Element, rank_index::RankIndex};
-use std::collections::{HashMap, HashSet};
+use rustc_hash::{FxHashMap, FxHashSet};
 
 /// The positions of children that are deleted or moved to the end one by one.
 #[derive(Default)]
 pub(super) struct Departures {
     /// The original index of each child that is still in its place, for the parents in `ranks`.
-    indexes: HashMap<Element, usize>,
-    ranks: HashMap<Element, RankIndex>,
+    indexes: FxHashMap<Element, usize>,
+    ranks: FxHashMap<Element, RankIndex>,
 }
 
 impl Departures {
@@ -34,7 +34,7 @@ impl Departures {
 /// A place among the children of a parent, for insertions in the order of their positions.
 pub(super) struct Cursor {
     /// The children before the place.
-    passed: HashSet<Element>,
+    passed: FxHashSet<Element>,
     /// The child after the place; `None` at the end.
     next: Option<Element>,
 }
@@ -42,7 +42,7 @@ pub(super) struct Cursor {
 impl Cursor {
     /// Creates a cursor before the first child.
     pub(super) fn new(document: &Document, parent: Element) -> Cursor {
-        Cursor { passed: HashSet::new(), next: document.first_child(parent) }
+        Cursor { passed: FxHashSet::default(), next: document.first_child(parent) }
     }
 
     /// Returns the number of children before the place.
