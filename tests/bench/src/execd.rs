@@ -2,48 +2,40 @@
 
 use super::table::{Figure, MEDIAN, Table, sorted};
 use super::trace::{Process, Trace};
-use std::{
-    fs,
-    path::{Path, PathBuf},
-};
-use testkit::{cluster::EXECUTOR_PATH, pacemaker};
+use std::{fs, path::Path};
+use testkit::{cluster::EXECUTOR_PATH, host::Host, pacemaker};
 use xtask::{Result, run, stage::Stage};
 
 /// The folder of OCF agents.
-const AGENTS: &str = "/usr/lib/ocf/resource.d";
+pub(super) const AGENTS: &str = "/usr/lib/ocf/resource.d";
 
 /// Time limit of the program: seconds for each second of a figure.
 const TIMEOUT: u32 = 60;
 
 pub(super) fn measure(seconds: u32, stage: &Stage) -> Result<Table> {
-    let programs = Programs { client: super::compile_program("execd")?, agent: super::compile_program("agent")? };
+    let client = super::compile_program("execd")?;
     let executor = stage.program("pacemaker-execd");
-    Table::in_turns("resource", |side| {
-        measure_one(side.choose(Path::new(EXECUTOR_PATH), &executor), &programs, seconds)
-    })
+    Table::in_turns("resource", |side| measure_one(side.choose(Path::new(EXECUTOR_PATH), &executor), &client, seconds))
 }
 
-/// The compiled client that requests operations, and the resource agent that the executor runs.
-struct Programs {
-    client: PathBuf,
-    agent: PathBuf,
+/// Installs the agent `ocf:bench:Agent` on a host that has its own [`AGENTS`].
+pub(super) fn add_agent(host: &Host) -> Result<()> {
+    let agent = super::compile_program("agent")?;
+    let agents = host.path(&format!("{AGENTS}/bench"));
+    let copied = fs::create_dir(&agents).and_then(|()| fs::copy(agent, agents.join("Agent")));
+    copied.map(drop).map_err(|error| format!("{}: {error}", agents.display()))
 }
 
 /// Measures all figures of an executor on a new virtual host.
-fn measure_one(executor: &Path, programs: &Programs, seconds: u32) -> Result<Vec<Figure>> {
+fn measure_one(executor: &Path, client: &Path, seconds: u32) -> Result<Vec<Figure>> {
     let host = pacemaker::host("make bench", &[EXECUTOR_PATH], &[AGENTS]).ok_or("no virtual host")?;
-    let agents = host.path(&format!("{AGENTS}/bench"));
-    let copied = fs::create_dir(&agents).and_then(|()| fs::copy(&programs.agent, agents.join("Agent")));
-    copied.map_err(|error| format!("{}: {error}", agents.display()))?;
+    add_agent(&host)?;
     let running = pacemaker::executor(&host, &executor.to_string_lossy());
     let mut running = running.map_err(|error| format!("{}: {error}", executor.display()))?;
     let trace =
         Trace::start().inspect_err(|error| println!("skipped: the times at which agents start and end: {error}"));
     let output = run::output(
-        host.command("timeout")
-            .arg((TIMEOUT * seconds.max(1)).to_string())
-            .arg(&programs.client)
-            .arg(seconds.to_string()),
+        host.command("timeout").arg((TIMEOUT * seconds.max(1)).to_string()).arg(client).arg(seconds.to_string()),
     )?;
     let mut figures = Figure::parse_all(&output);
     if let Ok(trace) = trace {

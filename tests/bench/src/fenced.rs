@@ -6,7 +6,7 @@ use std::{
     path::{Path, PathBuf},
     process::Command,
 };
-use testkit::{cluster::FENCER_PATH, pacemaker};
+use testkit::{cluster::FENCER_PATH, host::Host, pacemaker};
 use xtask::{Result, layout, run, stage::Stage};
 
 /// Time limit of the program: seconds for each second of a figure.
@@ -16,11 +16,14 @@ const TIMEOUT: u32 = 60;
 const ADD_AGENT: &str = include_str!("scripts/fenced-add-agent.sh");
 
 pub(super) fn measure(seconds: u32, stage: &Stage) -> Result<Table> {
-    let (client, agent) = (super::compile_program("fencer")?, compile_static_agent()?);
+    let client = super::compile_program("fencer")?;
     let fencer = stage.program("pacemaker-fenced");
-    Table::in_turns("device", |side| {
-        measure_one(side.choose(Path::new(FENCER_PATH), &fencer), &client, &agent, seconds)
-    })
+    Table::in_turns("device", |side| measure_one(side.choose(Path::new(FENCER_PATH), &fencer), &client, seconds))
+}
+
+/// Installs the agent `fence_bench` on a host.
+pub(super) fn add_agent(host: &Host) -> Result<()> {
+    run::output(host.command("sh").args(["-c", ADD_AGENT]).arg(compile_static_agent()?)).map(drop)
 }
 
 /// Compiles the agent. It is linked statically: the dynamic linker takes half a millisecond, which no fencer can change.
@@ -33,10 +36,10 @@ fn compile_static_agent() -> Result<PathBuf> {
 }
 
 /// Measures all figures of a fencer on a new virtual host.
-fn measure_one(fencer: &Path, client: &Path, agent: &Path, seconds: u32) -> Result<Vec<Figure>> {
+fn measure_one(fencer: &Path, client: &Path, seconds: u32) -> Result<Vec<Figure>> {
     let host = pacemaker::host("make bench", &[FENCER_PATH], &[]).ok_or("no virtual host")?;
     let text = |error| format!("{}: {error}", fencer.display());
-    run::output(host.command("sh").args(["-c", ADD_AGENT]).arg(agent))?;
+    add_agent(&host)?;
     fs::metadata(fencer).map_err(text)?;
     let mut running = pacemaker::fencer(&host, &fencer.to_string_lossy(), &["-s"]).map_err(text)?;
     let limit = (TIMEOUT * seconds.max(1)).to_string();

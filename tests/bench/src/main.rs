@@ -6,6 +6,7 @@ extern crate xtask;
 mod ais;
 mod alone;
 mod busy;
+mod calls;
 mod cib;
 mod daemons;
 mod execd;
@@ -26,7 +27,7 @@ mod tools;
 mod trace;
 
 use clap::{Parser, ValueEnum};
-use std::{fs, path::PathBuf};
+use std::{env, ffi::OsString, fs, path::PathBuf};
 use table::{Figure, Table};
 use testkit::compile::{self, Against};
 use xtask::{Result, layout, packages, settings, stage::Stage};
@@ -78,6 +79,8 @@ enum Part {
     Scheduler,
     /// The tools that agents call.
     Tools,
+    /// Single calls of the C libraries.
+    Calls,
     /// Pairs of Heartbeat.
     Heartbeat,
     /// Calls of the AIS libraries.
@@ -108,6 +111,7 @@ impl Choice {
             Part::Memory => memory::measure(stage),
             Part::Scheduler => scheduler::measure(figure, stage),
             Part::Tools => tools::measure(stage),
+            Part::Calls => calls::measure(self.seconds, figure, stage),
             Part::Heartbeat => heartbeat::measure(&stage.built),
             Part::Ais => ais::measure(self.seconds, &stage.built),
         }?;
@@ -155,6 +159,13 @@ fn resident_memory_script(daemon: &str) -> String {
 fn parse_resident_memory(size: u64, output: &str) -> Result<Figure> {
     let value = output.trim().parse().map_err(|error| format!("resident memory: {output}: {error}"))?;
     Ok(Figure { name: "resident KiB".to_owned(), size, value })
+}
+
+/// Returns the `LD_LIBRARY_PATH` with which a program gets all libraries from Systole, also those of the standalone packages.
+fn own_library_path(stage: &Stage) -> Result<OsString> {
+    let layout = layout::Layout::below(&stage.root);
+    let folders = [layout.libdir(), layout.standalone_libdir()].map(|folder| layout.with_destdir(&folder));
+    env::join_paths(folders).map_err(|error| error.to_string())
 }
 
 /// Compiles a program of capi-tests/bench against the reference's headers and libraries. Both implementations run the same

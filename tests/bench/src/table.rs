@@ -20,12 +20,13 @@ impl Figure {
         Figure { name: name.into(), size: 0, value }
     }
 
-    /// Parses the lines `NAME SIZE VALUE` from a program of capi-tests/bench. A name has underscores for spaces.
+    /// Parses the lines `NAME SIZE VALUE` from a program of capi-tests/bench. A name has underscores for spaces,
+    /// except between backquotes.
     pub(super) fn parse_all(output: &str) -> Vec<Figure> {
         let parse = |line: &str| {
             let mut fields = line.split_whitespace();
             let (name, size, value) = (fields.next()?, fields.next()?, fields.next()?);
-            Some(Figure { name: name.replace('_', " "), size: size.parse().ok()?, value: value.parse().ok()? })
+            Some(Figure { name: with_spaces(name), size: size.parse().ok()?, value: value.parse().ok()? })
         };
         output.lines().filter_map(parse).collect()
     }
@@ -34,6 +35,12 @@ impl Figure {
     pub(super) fn prefixed(self, place: &str) -> Figure {
         Figure { name: format!("{place}: {}", self.name), ..self }
     }
+}
+
+/// Replaces the underscores that are not between backquotes.
+fn with_spaces(name: &str) -> String {
+    let convert = |(index, part): (usize, &str)| if index % 2 == 0 { part.replace('_', " ") } else { part.to_owned() };
+    name.split('`').enumerate().map(convert).collect::<Vec<_>>().join("`")
 }
 
 /// The implementation that is measured.
@@ -83,12 +90,20 @@ impl Table {
 
     /// Measures both sides in turns, so that other load on the machine affects both. The table has the medians.
     pub(super) fn in_turns(unit: &'static str, measure: impl Fn(Side) -> Result<Vec<Figure>>) -> Result<Table> {
-        let mut table = Table::new(format!("medians of {ROUNDS} rounds"), unit, MEDIAN);
+        Table::new(format!("medians of {ROUNDS} rounds"), unit, MEDIAN).filled_in_turns(measure)
+    }
+
+    /// Does the same, but the table has the lowest values. For costs, which other load can only raise.
+    pub(super) fn lowest_in_turns(unit: &'static str, measure: impl Fn(Side) -> Result<Vec<Figure>>) -> Result<Table> {
+        Table::new(format!("lowest of {ROUNDS} rounds"), unit, LOWEST).filled_in_turns(measure)
+    }
+
+    fn filled_in_turns(mut self, measure: impl Fn(Side) -> Result<Vec<Figure>>) -> Result<Table> {
         for (round, side) in (1..=ROUNDS).flat_map(|round| Side::BOTH.map(|side| (round, side))) {
             println!("round {round} of {ROUNDS}: {}", side.choose("the reference", "Systole"));
-            table.add(side, measure(side)?);
+            self.add(side, measure(side)?);
         }
-        Ok(table)
+        Ok(self)
     }
 
     pub(super) fn add(&mut self, side: Side, figures: impl IntoIterator<Item = Figure>) {
@@ -171,11 +186,11 @@ mod tests {
             Side::Reference,
             Figure::parse_all("a_b 1000 3000\nzero 1 0\na_b 1000 1000\nnoise\na_b 1000 2000\nalone 0 5"),
         );
-        table.add(Side::Systole, Figure::parse_all("a_b 1000 62.5\nzero 1 1.5\nown 0 1234567"));
+        table.add(Side::Systole, Figure::parse_all("a_b 1000 62.5\nzero 1 1.5\n`own_call`_alone 0 1234567"));
         let expected = [
             ["a b, 1,000 bytes", "2,000", "62.5", "1/32", "3.0"],
             ["zero, 1 byte", "0", "1.50", "", ""],
-            ["own", "-", "1,234,567", "", ""],
+            ["`own_call` alone", "-", "1,234,567", "", ""],
             ["alone", "5", "-", "", ""],
         ];
         assert_eq!(table.rows(), expected);

@@ -2,13 +2,13 @@
 //! and Systole's CIB manager with that file's content.
 
 use super::{
-    compile_program,
+    compile_program, own_library_path,
     scheduler::inputs::{Kind, Shape, Situation},
     table::{Figure, MEDIAN, Side, Table},
 };
 use core_types::Release;
 use std::{
-    env, fs, io,
+    fs, io,
     path::{Path, PathBuf},
     process::{Command, Stdio},
     time::Instant,
@@ -16,7 +16,7 @@ use std::{
 use testkit::{cluster::CONTROLLER_PATH, node::Node, pacemaker};
 use xtask::{
     Result,
-    layout::{self, Layout, VIEWER},
+    layout::{self, VIEWER},
     run,
     stage::Stage,
 };
@@ -122,9 +122,7 @@ impl Comparison<'_> {
 
     /// Returns the command that makes sbd's calls. Fails if one of pacemaker's libraries would come from the other side.
     fn sbd_on(&self, side: Side) -> Result<Command> {
-        let layout = Layout::below(&self.stage.root);
-        let folders = [layout.libdir(), layout.standalone_libdir()].map(|folder| layout.with_destdir(&folder));
-        let path = env::join_paths(folders).map_err(|error| error.to_string())?;
+        let path = own_library_path(self.stage)?;
         let command = || {
             let mut command = Command::new(&self.sbd);
             command.envs(side.choose(None, Some(("LD_LIBRARY_PATH", &path))));
