@@ -1,4 +1,5 @@
 /* corosync_cfg_get_node_addrs: the local node as 0 and by its id, a too small array, an unknown node. */
+/* T_NO_SANDBOX: it needs a node with the address 127.0.0.1 */
 #include "t.h"
 #include <arpa/inet.h>
 #include <corosync/cfg.h>

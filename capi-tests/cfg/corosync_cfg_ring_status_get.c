@@ -1,4 +1,5 @@
 /* corosync_cfg_ring_status_get: one status per name; each name starts with the link's number. */
+/* T_NO_SANDBOX: it needs a node with the address 127.0.0.1 */
 #include "t.h"
 #include <corosync/cfg.h>
 

@@ -1,4 +1,4 @@
-/* T_VARIANTS native file */
+/* T_FRESH: it prints what earlier programs would have changed. T_VARIANTS native file */
 #include "common.h"
 
 /* Removes the digest and the version, which differ between runs. */

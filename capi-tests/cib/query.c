@@ -1,4 +1,4 @@
-/* T_VARIANTS native file */
+/* T_FRESH: it prints what earlier programs would have changed. T_VARIANTS native file */
 #include "common.h"
 
 int main(int argc, char **argv)

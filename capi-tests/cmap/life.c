@@ -1,6 +1,7 @@
 /* The library works in each phase of a process's life. */
 #define LIFE_OF_COROSYNC
 #define LIFE_USE_ALLOCATES
+/* T_NO_SANDBOX: it needs a second user */
 #include "life.h"
 #include <corosync/cmap.h>
 

@@ -1,4 +1,5 @@
 /* A client drops root privileges after it has connected. Its messages and zero-copy buffers still work. */
+/* T_NO_SANDBOX: it needs a second user */
 #include "common.h"
 #include <grp.h>
 

@@ -1,6 +1,7 @@
 /*
  * The environment that the library creates for agents of each class: secrets, standard input, signals and descriptors, meta-data.
  */
+/* T_NOT_STORED: an agent prints the signals that the caller ignores */
 #include "common.h"
 
 static void both(svc_action_t *sync, svc_action_t *async)

@@ -1,3 +1,4 @@
+/* T_NO_SANDBOX: it needs a second user */
 #include "common.h"
 
 int main(void)

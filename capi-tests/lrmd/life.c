@@ -1,4 +1,5 @@
 /* The library works in each phase of a process's life. */
+/* T_NO_SANDBOX: it needs a second user */
 #include "common.h"
 #include "life.h"
 

@@ -1,3 +1,4 @@
+/* T_NOT_STORED: it lists the machine's fence agents */
 #include "common.h"
 
 int main(void)

@@ -1,5 +1,6 @@
 /* Lists and descriptions of fencing as the tools print them. T_VARIANTS text xml html */
 /* T_ONLY_2_1 */
+/* T_NO_SANDBOX: it needs internal functions of upstream's libcrmcommon */
 #include "common.h"
 
 /* pcmk__output_t, whose header is not installed */

@@ -1,5 +1,6 @@
 /* The library works in each phase of a process's life. */
 #define LIFE_OF_COROSYNC
+/* T_NO_SANDBOX: it needs a second user */
 #include "life.h"
 #include <corosync/votequorum.h>
 

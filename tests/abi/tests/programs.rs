@@ -109,6 +109,7 @@ fn compile_program(
     {
         return (false, vec![format!("{}: {}", program.binary, first_lines(&output))]);
     }
+    let systole_folder = systole_folder.filter(|_| !compile::is_standalone(&program.group));
     let systole_error = systole_folder.and_then(|(against, folder)| {
         // If this fails, the program can still run as built against the reference.
         compile::compile(&program.source, tests, against, &folder.join(&program.binary)).err()

@@ -22,9 +22,22 @@ const LIBRARIES: [&str; 7] = ["cpg", "cfg", "cmap", "quorum", "votequorum", "sam
 
 /// Folders whose programs use pacemaker's libraries, and the libraries that they are linked with.
 const PACEMAKER: [&str; 4] = ["cib", "crmservice", "lrmd", "stonithd"];
+/// Folders of the libraries in the standalone packages. The component tests compare their programs, each in its own set-up.
+const STANDALONE: [&str; 5] = ["crmcluster", "crmcommon", "pacemaker", "pe_rules", "pe_status"];
 /// Two have their SONAMEs, so that the linker takes Debian's with the internal symbols even beside a stage.
-const PACEMAKER_LIBRARIES: [&str; 7] =
-    ["cib", ":libpe_status.so.28", "lrmd", "stonithd", "crmservice", ":libcrmcommon.so.34", "qb"];
+const PACEMAKER_LIBRARIES: [&str; 11] = [
+    "pacemaker",
+    "crmcluster",
+    "cpg",
+    "cib",
+    ":libpe_status.so.28",
+    "pe_rules",
+    "lrmd",
+    "stonithd",
+    "crmservice",
+    ":libcrmcommon.so.34",
+    "qb",
+];
 /// The beginning of an include that shows that a program of another folder uses them, too.
 const PACEMAKER_INCLUDE: &str = "#include <crm/";
 /// The pkg-config names of what pacemaker's headers include.
@@ -34,6 +47,12 @@ const PACEMAKER_HEADERS: &str = "/usr/include/pacemaker";
 
 /// A source with this word runs once for each further word in the same line, with that word as its argument.
 const VARIANTS: &str = "T_VARIANTS ";
+
+/// A source of a [`STANDALONE`] folder with this word has a stored output. Its arguments follow in the same line.
+const STORED: &str = "T_STORED";
+
+/// What the programs' output must not depend on. The zone is that of Berlin, without the need for its file.
+const ENVIRONMENT: [&str; 3] = ["env", "LC_ALL=C", "TZ=CET-1CEST,M3.5.0,M10.5.0/3"];
 
 /// The origin of headers and libraries.
 #[derive(Debug, Clone, Copy)]
@@ -56,7 +75,7 @@ pub struct Program {
     pub name: String,
     /// Folder and name of the compiled program.
     pub binary: String,
-    /// Its argument, if it has one.
+    /// Its arguments, separated by spaces, if it has any.
     pub argument: Option<String>,
     /// Its folder, which mostly has the name of a library.
     pub group: String,
@@ -68,9 +87,10 @@ impl Program {
     /// Runs the program from the folder of compiled ones, on the libraries in a folder or on the reference's (`None`).
     pub(crate) fn run(&self, compiled: &Path, host: &Host, libraries: Option<&Path>) -> io::Result<Outcome> {
         let (sanitizer, binary) = (libraries.and(memory::sanitizer()), compiled.join(&self.binary));
-        let mut command: Vec<&OsStr> = sanitizer.iter().map(OsStr::new).collect();
+        let mut command: Vec<&OsStr> = ENVIRONMENT.iter().map(OsStr::new).collect();
+        command.extend(sanitizer.iter().map(OsStr::new));
         command.push(binary.as_os_str());
-        command.extend(self.argument.iter().map(OsStr::new));
+        command.extend(self.argument.iter().flat_map(|words| words.split_whitespace()).map(OsStr::new));
         host.run(libraries, PROGRAM_SECONDS, &command)
     }
 }
@@ -95,11 +115,12 @@ pub fn programs(folder: &Path) -> io::Result<Vec<Program>> {
     Ok(found)
 }
 
-/// Returns a program for each argument in the source's [`VARIANTS`] line, or one without an argument if it has none.
+/// Returns a program for each argument in the source's [`VARIANTS`] line, or one without an argument if it has none. In a
+/// [`STANDALONE`] folder, returns only the program of its [`STORED`] line.
 fn variants(group: &str, source: PathBuf) -> io::Result<Vec<Program>> {
     let stem = source.file_stem().unwrap_or_default().to_string_lossy();
     let text = fs::read_to_string(&source)?;
-    let words = text.lines().find_map(|line| Some(line.split_once(VARIANTS)?.1.trim_end_matches("*/")));
+    let after = |word| text.lines().find_map(|line| Some(line.split_once(word)?.1.trim_end_matches("*/")));
     let binary = format!("{group}/{stem}");
     let program = |argument: Option<&str>| Program {
         name: argument.map_or_else(|| binary.clone(), |argument| format!("{binary} {argument}")),
@@ -108,12 +129,23 @@ fn variants(group: &str, source: PathBuf) -> io::Result<Vec<Program>> {
         group: group.to_owned(),
         source: source.clone(),
     };
-    Ok(words.map_or_else(|| vec![program(None)], |words| words.split_whitespace().map(Some).map(program).collect()))
+    if is_standalone(group) {
+        let with_arguments = |words: &str| Program { argument: Some(words.to_owned()), ..program(None) };
+        return Ok(Vec::from_iter(after(STORED).map(with_arguments)));
+    }
+    Ok(after(VARIANTS)
+        .map_or_else(|| vec![program(None)], |words| words.split_whitespace().map(Some).map(program).collect()))
 }
 
 /// Returns whether a folder's programs use pacemaker's libraries.
 pub(crate) fn uses_pacemaker(group: &str) -> bool {
-    PACEMAKER.contains(&group)
+    PACEMAKER.contains(&group) || is_standalone(group)
+}
+
+/// Returns whether a folder belongs to a library of the standalone packages.
+#[must_use]
+pub fn is_standalone(group: &str) -> bool {
+    STANDALONE.contains(&group)
 }
 
 /// Compiles one source to `output`. The error is the compiler's output. `include_tests` is the folder capi-tests.
@@ -139,6 +171,10 @@ pub fn compile(source: &Path, include_tests: &Path, against: Against, output: &P
         let flags = Command::new("pkg-config").args(["--cflags", "--libs"]).args(INCLUDED).output();
         let flags = flags.map_err(|error| format!("pkg-config: {error} (apt-get install pkgconf)"))?;
         command.arg("-I").arg(PACEMAKER_HEADERS).args(PACEMAKER_LIBRARIES.map(|library| format!("-l{library}")));
+        if group == "pacemaker" {
+            // Debian 12 does not install `pacemaker.h`.
+            command.arg("-idirafter").arg(include_tests.join("../include/pacemaker"));
+        }
         command.args(String::from_utf8_lossy(&flags.stdout).split_whitespace());
     } else {
         command.args(LIBRARIES.map(|library| format!("-l{library}")));

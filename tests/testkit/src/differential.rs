@@ -1,12 +1,12 @@
 //! Differential tests: the same C programs and tools run on all combinations of the reference's and Systole's libraries and
-//! daemons. All combinations must print what the reference alone prints.
+//! daemons. All combinations must print what the reference alone prints, and that must be the stored output.
 
 use crate::{
     compile::{self, PROGRAM_SECONDS, Program},
     daemon::{Daemon, Transport},
     host::Outcome,
     service::{self, Daemons, Service},
-    tools,
+    stored, tools,
 };
 use std::{
     collections::BTreeMap,
@@ -46,8 +46,11 @@ pub struct Combination {
 
 impl Combination {
     /// Returns whether a folder's programs run in this combination. Programs that need no daemon do not run in a
-    /// combination that only changes the daemon.
+    /// combination that only changes the daemon. Those of the standalone libraries only run on the reference.
     fn runs_group(&self, group: &str) -> bool {
+        if compile::is_standalone(group) {
+            return self.libraries.is_none() && !self.differs_by_daemon;
+        }
         !self.differs_by_daemon || service::has_daemon(group)
     }
 }
@@ -99,6 +102,11 @@ pub fn compare(programs: &[Program], tools: bool, combinations: &[Combination], 
     });
     let Some((reference, others)) = all.split_first() else { return Ok(Vec::new()) };
     let mut lines = Vec::new();
+    for program in programs {
+        let outcome = reference.get(&program.name).and_then(|result| result.as_ref().ok());
+        let verdict = outcome.and_then(|outcome| judge_stored(program, outcome));
+        lines.extend(verdict.map(|verdict| report_line(&program.name, "stored output", verdict)));
+    }
     for (test, expected) in reference {
         if let Err(reason) = expected {
             lines.push(report_line(test, combinations[0].name, judge_reference(&combinations[0], reason)));
@@ -116,6 +124,16 @@ pub fn compare(programs: &[Program], tools: bool, combinations: &[Combination], 
 /// Returns the report line with a test's verdict in one combination.
 fn report_line(test: &str, combination: &'static str, verdict: Verdict) -> Line {
     Line { test: test.to_owned(), combination, verdict }
+}
+
+/// Compares a program's outcome on the reference with its stored output. Returns `None` if it has none.
+fn judge_stored(program: &Program, outcome: &Outcome) -> Option<Verdict> {
+    let problem = match stored::read_beside(program, outcome)? {
+        Ok([stored, found]) if is_same_outcome(&stored, &found) => return Some(Verdict::Agrees),
+        Ok([stored, found]) => difference(&stored, &found),
+        Err(reason) => reason,
+    };
+    Some(Verdict::Differs(problem + stored::HOW_TO_REWRITE))
 }
 
 /// Returns the verdict for a test that did not run with the reference: skipped if something is missing, else a failure.

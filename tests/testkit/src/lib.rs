@@ -17,6 +17,7 @@ pub mod pacemaker;
 pub mod rogue;
 pub mod scheduler_cases;
 pub mod service;
+mod stored;
 pub mod texts;
 pub mod tools;
 

@@ -71,6 +71,7 @@ impl Service {
             "lrmd" => vec![start_executor(&host, &daemons.executor)?],
             "cib" => start_cib_manager(&host, daemons)?,
             "stonithd" => start_fencer(&host, daemons, if system.is_some() { "-s" } else { "-c" })?,
+            "crmcluster" => vec![pacemaker::corosync(&host, &daemons.corosync.display().to_string())?],
             _ => Vec::new(),
         };
         Ok(Service::Pacemaker(host, running))

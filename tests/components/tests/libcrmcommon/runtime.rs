@@ -14,7 +14,7 @@ const COROSYNC: &str = "/usr/sbin/corosync";
 const PREPARE: &str = include_str!("scripts/runtime-prepare.sh");
 
 fn source(name: &str) -> PathBuf {
-    PathBuf::from(format!("{}/tests/libcrmcommon/programs/{name}.c", env!("CARGO_MANIFEST_DIR")))
+    PathBuf::from(format!("{}/../../capi-tests/crmcommon/{name}.c", env!("CARGO_MANIFEST_DIR")))
 }
 
 fn compile(generation: &Generation, name: &str) -> Program {

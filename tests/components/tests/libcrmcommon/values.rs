@@ -9,7 +9,7 @@ use testkit::{
 /// Compares a program's output on both libraries, which must contain the `expected` texts. Returns the program of each generation.
 #[track_caller]
 fn compare(name: &str, expected: &[&str]) -> Vec<Program> {
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/libcrmcommon/programs").join(name);
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../capi-tests/crmcommon").join(name);
     let programs: Vec<_> =
         Generation::all().iter().map(|generation| generation.compile(&source, &["crmcommon"])).collect();
     for program in &programs {

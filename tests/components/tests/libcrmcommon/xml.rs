@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use testkit::{generation::Generation, library::Folder};
 
 fn source(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/libcrmcommon/programs/xml_{name}.c"))
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../capi-tests/crmcommon/xml_{name}.c"))
 }
 
 /// Runs a program with both libraries. Its output must contain all of `expected`, and also `older` with pacemaker 2.1.

@@ -5,7 +5,7 @@ use common::{assert_has, compile};
 use std::process::Command;
 use testkit::{generation::Generation, host::Outcome, library::Folder};
 
-const CIB: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/libpacemaker/programs/cluster.xml");
+const CIB: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../capi-tests/pacemaker/cluster.xml");
 
 #[test]
 fn reports_and_codes_equal_upstreams() {
@@ -48,5 +48,5 @@ fn the_program_calls_every_function_of_the_header() {
         .collect();
 
     assert_eq!(functions.len(), 40);
-    assert_has(include_str!("programs/calls.c"), &functions);
+    assert_has(include_str!("../../../../capi-tests/pacemaker/calls.c"), &functions);
 }

@@ -96,7 +96,7 @@ fn daemons_and_agents_answer_as_with_upstreams_library_3_0() {
 
 #[test]
 fn calls_on_files_have_no_memory_errors() {
-    let cib = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/libpacemaker/programs/cluster.xml");
+    let cib = concat!(env!("CARGO_MANIFEST_DIR"), "/../../capi-tests/pacemaker/cluster.xml");
     for generation in Generation::all() {
         let folder = Folder::new("libpacemaker");
         compile(&generation).assert_no_memory_errors(&["file", cib, &folder.0.to_string_lossy()]);

@@ -5,7 +5,7 @@ use testkit::generation::Generation;
 
 /// Runs the program on a library that has the functions for rules.
 fn compare(library: &str) {
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/libpe_rules/programs/rules.c");
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../capi-tests/pe_rules/rules.c");
     for generation in Generation::all() {
         let program = generation.compile(&source, &[library, "crmcommon"]);
         let output = program.assert_same(&[]);

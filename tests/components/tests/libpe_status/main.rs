@@ -24,10 +24,10 @@ const RARE: [&str; 8] = [
     "whitebox-orphaned",
 ];
 
-const CLUSTER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/libpe_status/programs/cluster.xml");
+const CLUSTER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../capi-tests/pe_status/cluster.xml");
 
 fn compile(generation: &Generation, name: &str) -> Program {
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/libpe_status/programs").join(name);
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../capi-tests/pe_status").join(name);
     generation.compile(&source, &["pe_status", "crmcommon"])
 }
 
@@ -92,7 +92,7 @@ fn programs_for_later_releases_of_2_1_find_their_functions() {
         let program = compile(&generation, "later.c");
         let words = program.words(true);
         let output = std::process::Command::new(&words[0]).args(&words[1..]).arg(CLUSTER).output().expect("it runs");
-        assert_eq!(String::from_utf8_lossy(&output.stdout), include_str!("programs/later.txt"));
+        assert_eq!(String::from_utf8_lossy(&output.stdout), include_str!("../../../../capi-tests/pe_status/later.txt"));
     }
 }
 

@@ -36,7 +36,7 @@ pub(crate) struct Compiled {
 
 /// Compiles a program for each generation.
 pub(crate) fn compile(name: &str, generations: impl IntoIterator<Item = Generation>, more: &[&str]) -> Vec<Compiled> {
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/libcrmcluster/programs").join(name);
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../capi-tests/crmcluster").join(name);
     let libraries = [&["crmcluster", "crmcommon"], more].concat();
     let compile = |generation: Generation| Compiled { program: generation.compile(&source, &libraries) };
     generations.into_iter().map(compile).collect()

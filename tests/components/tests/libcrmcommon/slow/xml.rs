@@ -5,7 +5,7 @@ use testkit::generation::Generation;
 
 #[test]
 fn schemas() {
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/libcrmcommon/programs/xml_schemas.c");
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../capi-tests/crmcommon/xml_schemas.c");
     for generation in Generation::all() {
         let program = generation.compile(&source, &["crmcommon"]);
         let output = program.assert_same(&[]);

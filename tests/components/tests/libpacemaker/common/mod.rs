@@ -5,7 +5,7 @@ use testkit::generation::{Generation, Program};
 
 /// Compiles the program with Systole's headers, because Debian 12 does not install `pacemaker.h`.
 pub(crate) fn compile(generation: &Generation) -> Program {
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/libpacemaker/programs/calls.c");
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../capi-tests/pacemaker/calls.c");
     generation.compile_with_own_headers(&source, &["pacemaker", "pe_status", "crmcommon"])
 }
 
