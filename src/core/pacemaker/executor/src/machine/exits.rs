@@ -135,7 +135,7 @@ impl Executor {
         watch.is_armed = false;
         if !std::mem::replace(&mut watch.has_complained, true) {
             let text =
-                format!("monitor-on-exit has no effect on {resource}, so only its regular monitors run: {reason}");
+                format!("monitor-on-exit has no effect on {resource}, which keeps its regular monitors: {reason}");
             self.log(Level::Warning, "monitor_on_exit", text);
         }
     }
