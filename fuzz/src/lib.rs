@@ -108,7 +108,7 @@ pub const TARGETS: [Target; 41] = [
             services::run(
                 |files| Box::new(core_corosync_engine::votequorum::Votequorum::new(files.state.clone())),
                 input,
-            )
+            );
         },
         seeds::service_votequorum,
     ),

@@ -27,7 +27,7 @@ pub const NO_CIB: &str = "Could not connect to the CIB";
 /// An open CIB.
 pub enum Cib {
     /// That of a running cluster.
-    Live(Client),
+    Live(Box<Client>),
     /// A file, and the schemas that its changes must fit.
     File(Box<CibFile>, Box<Schemas<Folder>>),
 }
@@ -42,7 +42,7 @@ impl Cib {
     pub fn open(file: Option<PathBuf>, name: &str, log: Log, release: Release) -> Result<Cib, RequestError> {
         match file {
             Some(path) => open_file(&path, release),
-            None => Ok(Cib::Live(Client::from_environment(name, log)?)),
+            None => Ok(Cib::Live(Box::new(Client::from_environment(name, log)?))),
         }
     }
 

@@ -10,7 +10,7 @@ use testkit::{
 
 const UPSTREAM: &str = "/usr/lib/pacemaker/pacemaker-execd";
 const AGENTS: &str = "/usr/lib/ocf/resource.d";
-const EXAMPLES: [&str; 2] = [env!("CARGO_BIN_EXE_run_agent"), env!("CARGO_BIN_EXE_run_agent_tokio")];
+const EXAMPLES: [&str; 2] = [env!("CARGO_BIN_EXE_example-run-agent"), env!("CARGO_BIN_EXE_example-run-agent-tokio")];
 
 /// Returns whether a command has succeeded, and all that it has printed.
 fn run(host: &Host, command: &str) -> (bool, String) {

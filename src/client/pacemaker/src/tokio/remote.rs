@@ -104,7 +104,7 @@ impl RemoteLink {
 
     /// Waits for data and appends up to [`READ_SIZE`] bytes to `incoming`. [`Ended::Closed`] at the end of the stream.
     async fn read_into(&self, incoming: &mut StreamDecoder) -> Result<(), Ended> {
-        let mut buffer = [0; READ_SIZE];
+        let mut buffer = vec![0; READ_SIZE];
         match self.when_ready(Interest::READABLE, |stream| stream.read(&mut buffer)).await? {
             0 => Err(Ended::Closed),
             count => {

@@ -23,7 +23,7 @@ impl Edit {
         let try_delete = |key: &String| delete(key).unwrap_or_else(|failure| failure.warn());
         match self {
             Edit::Set(key, value) => {
-                map.set_value(key, value).or_named(format_args!("Failed to set key {key}. Error"))?
+                map.set_value(key, value).or_named(format_args!("Failed to set key {key}. Error"))?;
             }
             Edit::Delete(key) => delete(key)?,
             Edit::TryDelete(key) => try_delete(key),

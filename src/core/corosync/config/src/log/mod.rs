@@ -144,7 +144,7 @@ impl Logging {
         self.facility
     }
 
-    /// Returns whether lines are recorded in a [`Blackbox`](crate::Blackbox).
+    /// Returns whether lines are recorded in a [`Blackbox`].
     pub fn blackbox(&self) -> bool {
         self.blackbox
     }

@@ -1,6 +1,6 @@
 //! Writes the corosync.conf that corresponds to a ha.cf, for `pacemaker on` and for the converter.
 
-use crate::config::{config::Config, node_ids::NodeIds};
+use crate::config::{node_ids::NodeIds, settings::Config};
 use core_heartbeat_messages::NodeName;
 use std::collections::BTreeMap;
 use std::net::IpAddr;

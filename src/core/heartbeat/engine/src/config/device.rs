@@ -1,6 +1,6 @@
 //! Names the values of a fence device, as cluster-glue's `stonith` does. No error quotes a value.
 
-use crate::config::config::{Stonith, StonithParameters};
+use crate::config::settings::{Stonith, StonithParameters};
 use core_types::text::from_vec;
 use std::path::Path;
 

@@ -1,8 +1,8 @@
 //! Reads haresources: a group of resources per line, after the name of its preferred node.
 
-use crate::config::config::Config;
 use crate::config::lines::{Continuation, Statement, split_word, statements};
 use crate::config::problem::Problem;
+use crate::config::settings::Config;
 use core_heartbeat_messages::NodeName;
 use core_types::text::{from_bytes, to_bytes};
 use std::collections::BTreeMap;

@@ -5,7 +5,6 @@
 //! Bytes that are not UTF-8 become stand-ins, which [`core_types::text::to_bytes`] restores.
 
 mod authkeys;
-mod config;
 mod corosync;
 mod device;
 mod hacf;
@@ -14,14 +13,15 @@ mod lines;
 mod medium;
 mod node_ids;
 mod problem;
+mod settings;
 
 pub use authkeys::parse_authkeys;
-pub use config::{
-    Access, Child, Config, Failback, GenerationSource, Logging, Manager, OnExit, Stonith, StonithParameters, Timers,
-    UuidSource,
-};
 pub use corosync::{CorosyncLinks, TOTEM_CLIENT, TOTEM_FRAME};
 pub use haresources::{Group, Resource, Resources};
 pub use medium::{Medium, Multicast, Unicast};
 pub use node_ids::NodeIds;
 pub use problem::Problem;
+pub use settings::{
+    Access, Child, Config, Failback, GenerationSource, Logging, Manager, OnExit, Stonith, StonithParameters, Timers,
+    UuidSource,
+};

@@ -5,7 +5,7 @@ use std::io::{BufRead, BufReader};
 use std::process::Stdio;
 use testkit::pacemaker::{await_changes, shell};
 
-const EXAMPLES: [&str; 2] = [env!("CARGO_BIN_EXE_watch_cib"), env!("CARGO_BIN_EXE_watch_cib_tokio")];
+const EXAMPLES: [&str; 2] = [env!("CARGO_BIN_EXE_example-watch-cib"), env!("CARGO_BIN_EXE_example-watch-cib-tokio")];
 
 /// Lets each example set an option, and deletes it with Debian's tool.
 fn change_and_watch(manager: &str) {

@@ -1,9 +1,9 @@
 //! Checks that the values of ha.cf fit together, and finds those that should be changed.
 
 use super::values;
-use crate::config::config::{Config, Failback, Manager, Timers};
 use crate::config::medium::{Medium, Unicast};
 use crate::config::problem::Problem;
+use crate::config::settings::{Config, Failback, Manager, Timers};
 use std::time::Duration;
 
 /// The time that a network may need to work after a boot.

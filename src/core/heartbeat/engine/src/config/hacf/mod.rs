@@ -8,9 +8,9 @@ mod values;
 
 pub(crate) use media::NAME_MAX;
 
-use crate::config::config::{Config, Logging, Timers};
 use crate::config::lines::{Continuation, statements};
 use crate::config::problem::Problem;
+use crate::config::settings::{Config, Logging, Timers};
 use core_log::Facility;
 use core_types::text::to_path;
 use directives::Directives;

@@ -2,7 +2,7 @@
 
 use super::directives::{Directive, Directives};
 use super::values::list;
-use crate::config::config::{Access, Child, Manager, OnExit, Stonith, StonithParameters};
+use crate::config::settings::{Access, Child, Manager, OnExit, Stonith, StonithParameters};
 use crate::config::{corosync::TOTEM_CLIENT, lines::split_word, problem::Problem};
 use core_heartbeat_messages::NodeName;
 use core_types::text::to_path;

@@ -1,6 +1,6 @@
 //! Parses the values of directives. An error is a description of the valid values.
 
-use crate::config::config::{Failback, GenerationSource, Manager, UuidSource};
+use crate::config::settings::{Failback, GenerationSource, Manager, UuidSource};
 use core_heartbeat_messages::Compression;
 use core_log::Facility;
 use std::fmt::Display;
