@@ -144,7 +144,7 @@ impl Logging {
         self.facility
     }
 
-    /// Returns whether lines are recorded in a [`Blackbox`].
+    /// Returns whether lines are recorded in a blackbox.
     pub fn blackbox(&self) -> bool {
         self.blackbox
     }

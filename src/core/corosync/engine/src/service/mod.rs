@@ -137,7 +137,7 @@ pub trait Host {
     fn disarm(&mut self, key: u32);
     /// Sends a request to the daemon.
     fn request(&mut self, request: Request);
-    /// Logs a line under a subsystem (`CPG`, `QUORUM`, `VOTEQ`, ...). Use [`log!`].
+    /// Logs a line under a subsystem (`CPG`, `QUORUM`, `VOTEQ`, ...). Use `log!`.
     fn log(&mut self, subsystem: &'static str, level: Level, line: fmt::Arguments<'_>);
 }
 
