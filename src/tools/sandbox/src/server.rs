@@ -133,7 +133,13 @@ fn read_configuration(path: &Path, names: &[String]) -> Result<Document> {
 /// Returns the absolute path of an agent.
 fn find_agent(path: &Path) -> Result<PathBuf> {
     let describe = |cause| format!("can't use the agent {}: {cause}", path.display());
-    fs::read(path).map_err(|error| describe(error.to_string()))?;
+    let content = fs::read(path).map_err(|error| describe(error.to_string()))?;
+
+    // The kernel would take these bytes for part of the interpreter's path, and the resource would only be "not installed".
+    let first_line = content.split(|byte| *byte == b'\n').next().unwrap_or_default();
+    if first_line.starts_with("\u{feff}".as_bytes()) || (first_line.starts_with(b"#!") && first_line.ends_with(b"\r")) {
+        return Err(describe("it has Windows line ends or a byte order mark; convert it with dos2unix".to_owned()));
+    }
     access(path, AccessFlags::X_OK).map_err(|_| describe("it is not executable; use chmod +x".to_owned()))?;
     std::path::absolute(path).map_err(|error| describe(error.to_string()))
 }

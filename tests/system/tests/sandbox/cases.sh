@@ -92,6 +92,8 @@ case_kill() {
 case_mistakes() {
   fails 125 'two dashes' systole-sandbox ./my-test
   fails 125 'chmod +x' systole-sandbox --agent cpg.c -- true
+  printf '#!/bin/sh\r\n' >windows
+  fails 125 'Windows line ends' systole-sandbox --agent windows -- true
   fails 125 'not empty' systole-sandbox --logs . -- true
   fails 125 'choose one of: n1 client' systole-sandbox --on n2 -- true
   fails 125 'not well-formed' systole-sandbox --cib cpg.c -- true
