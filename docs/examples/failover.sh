@@ -1,4 +1,3 @@
-#!/bin/sh
 # Tests that the virtual IP survives a power loss. It runs on the client of a sandbox.
 set -e
 
