@@ -15,6 +15,8 @@ use xtask::{Result, layout, run, tally::Tally};
 const VARIABLE: &str = "SYSTOLE_TRAP";
 /// Number of seeds within which a mistake must be noticed.
 const SEEDS: &str = "2000";
+/// The same for degraded networks. Beacons end most backoffs soon, so one that is too long rarely does harm.
+const SICK_SEEDS: &str = "10000";
 /// The first seed on sick networks that can have any scenario.
 const FIRST_SICK_SEED: &str = "10000";
 /// The folder of the files that the mistakes name.
@@ -290,8 +292,8 @@ impl Trap {
     /// Runs the simulation with the mistake and returns the first violation in a seed or case that passes without it.
     fn find_violation(&self, simulation: &Path, kind: &[&str]) -> Result<String> {
         let mut command = Command::new(simulation);
-        let first = if kind.contains(&"sick") { FIRST_SICK_SEED } else { "0" };
-        let seeds = kind.ends_with(&["seeds"]).then_some([first, SEEDS]);
+        let range = if kind.contains(&"sick") { [FIRST_SICK_SEED, SICK_SEEDS] } else { ["0", SEEDS] };
+        let seeds = kind.ends_with(&["seeds"]).then_some(range);
         command
             .args(kind)
             .args(seeds.into_iter().flatten())
