@@ -2,7 +2,10 @@
 
 use core_cib_model::{
     patchset::{Change, ChangeKind, NodePart, Place, StatusChange},
-    status::ResourceHistory,
+    status::{
+        NodeState, ResourceHistory,
+        names::{DEBUG_ORIGIN, IN_CCM},
+    },
 };
 use core_messages::{
     attributes::{FAIL_COUNT, LAST_FAILURE},
@@ -13,6 +16,7 @@ use core_xml::{Document, Element};
 /// Reasons for a new transition.
 const TICKETS: &str = "Ticket attribute change";
 pub(crate) const ATTRIBUTES: &str = "Transient attribute change";
+pub(crate) const REMOTE_UP: &str = "Pacemaker Remote node integrated";
 
 /// A part of a change.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -90,10 +94,22 @@ fn findings_in_change(notification: &Document, change: Change<'_>) -> Vec<Findin
 
     let cib = result.filter(|new| notification.is_named(*new, "cib"));
     let mut found = Vec::from_iter(cib.and_then(|cib| finding_for_configuration(notification, cib)));
+    if is_remote_arrival(notification, change) {
+        found.push(Finding::Event(REMOTE_UP));
+    }
     for change in StatusChange::decode(change) {
         add_findings(change, &mut found);
     }
     found
+}
+
+/// Returns whether a change records a new connection to a remote node, which must be probed before anything starts there.
+///
+/// Its controller also sends a message, but the result of the connection's start can overtake that. It cannot overtake this change.
+fn is_remote_arrival(notification: &Document, change: Change<'_>) -> bool {
+    let state = change.result().and_then(|result| NodeState::of(notification, result));
+    let is_up = state.is_some_and(|state| state.text(DEBUG_ORIGIN) == Some("remote_node_up"));
+    is_up && (change.kind == ChangeKind::Create || change.modifies_any(&[IN_CCM]))
 }
 
 /// Returns the finding for a `cib` element in a patchset that brings a configuration with it.
@@ -197,6 +213,20 @@ mod tests {
         let configuration = "<change operation='delete' path='/cib/configuration/resources'/>";
         let both = [Finding::Event("Configuration change"), Finding::Deleted("2".to_owned(), "r_last_0".to_owned())];
         assert_eq!(of(&format!("{configuration}{configuration}{deleted}")), both);
+    }
+
+    #[test]
+    fn a_remote_node_that_comes_up_is_an_event() {
+        let modify = |name: &str, origin: &str| {
+            of(&format!(
+                "<change operation='modify' path=\"/cib/status/node_state[@id='far']\">\
+                 <change-list><change-attr name='{name}' operation='set' value='true'/></change-list>\
+                 <change-result><node_state id='far' in_ccm='true' crm-debug-origin='{origin}'/></change-result></change>"
+            ))
+        };
+        assert_eq!(modify("in_ccm", "remote_node_up"), [Finding::Event(REMOTE_UP)]);
+        assert_eq!(modify("in_ccm", "peer_update_callback"), []);
+        assert_eq!(modify("node_in_maintenance", "remote_node_up"), []);
     }
 
     #[test]

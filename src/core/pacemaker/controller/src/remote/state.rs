@@ -168,7 +168,7 @@ fn set_remote_state(node: &str, is_up: bool, run: &Run, context: &mut Context) {
     const FUNCTION: &str = "peer_update_callback";
     // A new connection erases the node's history, also if the loss of the former one's host was never reported as the node's.
     if is_up && context.leads {
-        context.abort_transition("Pacemaker Remote node integrated");
+        context.abort_transition(crate::diff::REMOTE_UP);
     }
     if !context.remote_nodes.set_up(node, is_up) {
         return;
