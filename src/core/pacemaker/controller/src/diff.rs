@@ -18,6 +18,10 @@ const TICKETS: &str = "Ticket attribute change";
 pub(crate) const ATTRIBUTES: &str = "Transient attribute change";
 pub(crate) const REMOTE_UP: &str = "Pacemaker Remote node integrated";
 
+/// The `crm-debug-origin` with which a connection's host records a remote node as up. The DC repeats that with another one, which
+/// must not abort the next transition, too.
+pub(crate) const ARRIVAL_ORIGIN: &str = "remote_node_up";
+
 /// A part of a change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Finding {
@@ -108,7 +112,7 @@ fn findings_in_change(notification: &Document, change: Change<'_>) -> Vec<Findin
 /// Its controller also sends a message, but the result of the connection's start can overtake that. It cannot overtake this change.
 fn is_remote_arrival(notification: &Document, change: Change<'_>) -> bool {
     let state = change.result().and_then(|result| NodeState::of(notification, result));
-    let is_up = state.is_some_and(|state| state.text(DEBUG_ORIGIN) == Some("remote_node_up"));
+    let is_up = state.is_some_and(|state| state.text(DEBUG_ORIGIN) == Some(ARRIVAL_ORIGIN));
     is_up && (change.kind == ChangeKind::Create || change.modifies_any(&[IN_CCM]))
 }
 

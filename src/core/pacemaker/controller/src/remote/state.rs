@@ -5,6 +5,7 @@ use crate::{
     cib::{append, append_history, modify},
     context::Context,
     decision::{Decision, RemoteDecision},
+    diff::{ARRIVAL_ORIGIN, REMOTE_UP},
     executor::Executor,
     interface::{Action, Alert, Greeting},
     leadership::Leadership,
@@ -104,7 +105,7 @@ pub(super) fn record_remote_up(node: &str, greeting: &Greeting, context: &mut Co
         is_up: true,
         host: host.map(String::from),
     }));
-    write_remote_state(node, &UP, "remote_node_up", context);
+    write_remote_state(node, &UP, ARRIVAL_ORIGIN, context);
 }
 
 /// Records a remote node as down, in the CIB and at the DC, and deletes its attributes. Its history stays.
@@ -168,7 +169,7 @@ fn set_remote_state(node: &str, is_up: bool, run: &Run, context: &mut Context) {
     const FUNCTION: &str = "peer_update_callback";
     // A new connection erases the node's history, also if the loss of the former one's host was never reported as the node's.
     if is_up && context.leads {
-        context.abort_transition(crate::diff::REMOTE_UP);
+        context.abort_transition(REMOTE_UP);
     }
     if !context.remote_nodes.set_up(node, is_up) {
         return;
