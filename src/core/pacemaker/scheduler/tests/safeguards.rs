@@ -471,6 +471,12 @@ fn interrupted_migrations_end_cleanly_prevents_a_restart_halfway() {
 }
 
 #[test]
+fn interrupted_migrations_end_cleanly_prevents_a_restart_without_stickiness() {
+    let case = Case { resources: primitive("vm", "allow-migrate=true resource-stickiness=0"), ..half_migrated() };
+    case.assert_prevents("InterruptedMigrationsEndCleanly", "vm_stop n2", &["vm_migrate_from n2", "vm_stop n1"]);
+}
+
+#[test]
 fn interrupted_migrations_end_cleanly_leaves_a_wanted_migration_alone() {
     let case = Case { constraints: location("vm", "n2", "100"), ..half_migrated() };
     case.assert_leaves("InterruptedMigrationsEndCleanly", &["vm_migrate_from n2", "vm_stop n1"]);

@@ -70,19 +70,24 @@ pub fn apply_criteria_with_observer(
 }
 
 /// Adds a positive stickiness to the score of a managed resource that is active on exactly one node. In an asymmetric
-/// cluster, the resource must already be allowed there. A resource that has half migrated sticks to its target.
+/// cluster, the resource must already be allowed there.
+///
+/// A resource that has half migrated sticks to its target, even without stickiness. Any other node means a restart, which is
+/// too high a price for a more even load.
 fn add_stickiness(status: &mut Status, rsc: RscId) {
     let resource = &status[rsc];
-    let node = match (&resource.running_on[..], resource.partial_migration) {
-        ([node], _) => *node,
-        (_, Some((_, target))) if status.has_safeguard(Departure::InterruptedMigrationsEndCleanly) => target,
+    let (node, stickiness) = match (&resource.running_on[..], resource.partial_migration) {
+        ([node], _) => (*node, resource.stickiness),
+        (_, Some((_, target))) if status.has_safeguard(Departure::InterruptedMigrationsEndCleanly) => {
+            (target, resource.stickiness.max(1))
+        }
         _ => return,
     };
     if resource.is(RscFlags::MANAGED)
-        && resource.stickiness > 0
+        && stickiness > 0
         && (status.options.is_symmetric || resource.allowed.get(node).is_some())
     {
-        status.add_location(rsc, Some(node), resource.stickiness);
+        status.add_location(rsc, Some(node), stickiness);
         if status[rsc].running_on.len() > 1 {
             status.depart(Departure::InterruptedMigrationsEndCleanly, rsc, Some(node));
         }
