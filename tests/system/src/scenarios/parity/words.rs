@@ -79,7 +79,7 @@ const SIMPLE_OR_DATABASE: &str = "web|group|vm|database";
 const INERT: &str = "unmanaged disabled";
 
 /// The words that work with any configuration, and so may follow `real=CASE`.
-const GENERAL: &str = "debian13 flaky-probe restart standby maintenance node-maintenance rolling upgrade live-upgrade power-loss \
+const GENERAL: &str = "debian13 watched flaky-probe restart standby maintenance node-maintenance rolling upgrade live-upgrade power-loss \
                        cold-start cleanup refresh push crash";
 /// What `tour` stands for. Upstream's refresh varies most, so nothing comes after it.
 const TOUR: &str = "standby=n1,crash,cleanup,power-loss=n2,restart=n1,refresh";
@@ -112,6 +112,7 @@ pub(super) static WORDS: &[Word] = &[
         .excludes("remote on-fail=fence killed"),
     word(Setting, "priorities", add_batch_jobs).excludes("rolling").tested_by("database|group power-loss"),
     word(Setting, "sticky", make_sticky).excludes("home killed crash failure"),
+    word(Setting, "watched", watch_restless_process).special(),
     word(Setting, "delay", |s, _| s.with_option("transition-delay", "2s")),
     word(Setting, "optional", add_optional_constraints).of(&["before", "after"]).tested_by("other-start power-loss"),
     word(Setting, "sets", add_sets),
@@ -350,6 +351,16 @@ fn set_fencing(scenario: &mut Script, fencing: Fencing) -> &mut Script {
 /// Adds stickiness once everything runs where it prefers to.
 fn make_sticky(scenario: &mut Script, _: Value) -> &mut Script {
     scenario.settle().run("crm_attribute --type rsc_defaults --name resource-stickiness --update 1000")
+}
+
+/// Sets `monitor-on-exit` for all resources, to a process that keeps restarting. The extra monitors must change nothing.
+fn watch_restless_process(scenario: &mut Script, _: Value) -> &mut Script {
+    let restarts =
+        "setsid --fork sh -c 'while :; do sleep 0.7 & echo $! >/run/restless.pid; wait; done' >/dev/null 2>&1";
+    for node in scenario.nodes() {
+        scenario.preparation += &format!("run-on {node} {restarts}\n");
+    }
+    scenario.prepare("crm_attribute --type rsc_defaults --name monitor-on-exit --update /run/restless.pid")
 }
 
 fn add_remote(scenario: &mut Script, usage: Value) -> &mut Script {
