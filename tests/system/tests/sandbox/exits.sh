@@ -10,6 +10,9 @@ recovers() {
   systole-sandbox wait
 }
 
+mkdir /run/journal
+cluster-status --serve --journal /run/journal &
+
 cibadmin --create --scope resources --xml-text '<primitive id="service" class="ocf" provider="sandbox" type="service">
   <operations><op id="monitor" name="monitor" interval="1h"/></operations></primitive>'
 systole-sandbox wait
@@ -21,6 +24,8 @@ systole-sandbox wait
 [ "$(cat /run/service.pid)" = "$first" ]
 recovers 30
 recovers 30
+# Without the time of the exit, the answer would be a range of up to an hour.
+cluster-status --journal /run/journal why service | grep -E 'was down for [0-9.]+ s( to [0-9](\.[0-9])? s,| from)'
 
 pkill -KILL -f pacemaker-execd
 until grep -q 'Respawning.*execd\|execd.*[Rr]espawn' /var/log/pacemaker/pacemaker.log; do sleep 0.1; done

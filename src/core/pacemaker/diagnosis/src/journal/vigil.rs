@@ -47,9 +47,10 @@ impl Vigil {
             return self.0.get(&operation.place()).map(|since| (now - since).max(0) + took);
         }
 
-        // A repetition has a queue time only if the exit of its service has caused it (`monitor-on-exit`).
+        // A repetition has a queue time only if the exit of its service has caused it (`monitor-on-exit`). Its duration is then
+        // the real one, even if it is 0.
         if operation.interval > 0 && operation.queued > 0 {
-            return Some(operation.queued + took);
+            return Some(operation.queued + operation.took);
         }
         Some(Millis::from(operation.interval) + took)
     }

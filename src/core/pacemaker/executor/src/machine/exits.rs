@@ -149,8 +149,8 @@ impl Executor {
         self.set_timer(id, Some(monitor.timer.map_or(early, |regular| regular.min(early))));
     }
 
-    /// Notes that a recurring operation runs again. If it follows an exit, the time since then becomes its queue time. Other
-    /// repetitions have none, so the history tells how long the service can have been gone.
+    /// Notes that a recurring operation runs again. If it follows an exit, the time since then becomes its queue time, which is
+    /// at least 1 ms. Other repetitions have no queue or execution time, so the history tells how long the service was gone.
     pub(super) fn note_repetition(&mut self, id: OperationId, now: Now) {
         let Some(resource) = self.operations.get(&id).map(|operation| operation.resource.clone()) else { return };
         let is_awaited = self.watching_monitor(&resource).is_some_and(|(monitor, _)| monitor == id);
@@ -159,7 +159,8 @@ impl Executor {
 
         watch.next_extra = now.monotonic + PAUSE;
         if let Some(monitor) = self.operations.get_mut(&id) {
-            monitor.since_exit = Some(now.monotonic.saturating_sub(exit).max(Duration::from_millis(1)));
+            monitor.after_exit =
+                Some((exit.min(now.monotonic.saturating_sub(Duration::from_millis(1))), now.monotonic));
         }
     }
 }

@@ -51,10 +51,12 @@ impl Executor {
         if let Some(resource) = self.resources.get_mut(&operation.resource) {
             resource.record_result(operation);
         }
-        let execution = operation.run.map_or(0, |run| millis(now.monotonic.saturating_sub(run)));
-        let queue = operation.run.zip(operation.queued);
-        let queue =
-            queue.map(|(run, queued)| run.saturating_sub(queued)).or(operation.since_exit.take()).map_or(0, millis);
+        let (queued, run) = match operation.after_exit.take() {
+            Some((exit, run)) => (Some(exit), Some(run)),
+            None => (operation.queued, operation.run),
+        };
+        let execution = run.map_or(0, |run| millis(now.monotonic.saturating_sub(run)));
+        let queue = run.zip(queued).map_or(0, |(run, queued)| millis(run.saturating_sub(queued)));
         let mut line = format!("{} {} (call {}", operation.resource, operation.action, operation.call);
         if let Some(pid) = operation.pid {
             line += &format!(", PID {pid}");

@@ -95,8 +95,8 @@ pub(super) struct Operation {
     pub(super) pid: Option<u32>,
     pub(super) queued: Option<Duration>,
     pub(super) run: Option<Duration>,
-    /// The time from the exit of its service to this run, if that has caused it.
-    pub(super) since_exit: Option<Duration>,
+    /// When its service exited and when this run began, if that exit has caused it.
+    pub(super) after_exit: Option<(Duration, Duration)>,
     /// Seconds since 1970.
     pub(super) run_epoch: i64,
     /// Seconds since 1970.
@@ -137,7 +137,7 @@ impl Operation {
             pid: None,
             queued: Some(now),
             run: None,
-            since_exit: None,
+            after_exit: None,
             run_epoch: 0,
             changed_epoch: 0,
             code: ocf::OK,

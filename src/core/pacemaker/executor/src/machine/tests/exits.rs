@@ -24,8 +24,9 @@ impl Simulation {
         self.advance(0);
     }
 
-    fn last_queue_time(&self) -> &str {
-        value(&self.received.last().unwrap().1, "lrmd_queue_time")
+    /// Returns the queue time and the execution time of the last result.
+    fn last_times(&self) -> [&str; 2] {
+        ["lrmd_queue_time", "lrmd_exec_time"].map(|name| value(&self.received.last().unwrap().1, name))
     }
 }
 
@@ -45,13 +46,14 @@ fn an_exit_runs_the_monitor_at_once_and_the_agent_judges() {
 
     sim.advance(5000);
     sim.crash();
+    sim.advance(70);
     sim.exit("monitor", 7);
-    assert_eq!(sim.last_queue_time(), "1");
+    assert_eq!(sim.last_times(), ["1", "70"]);
     assert!(sim.watches.is_empty());
 
     sim.advance(30_000);
     sim.exit("monitor", 7);
-    assert_eq!(sim.last_queue_time(), "0");
+    assert_eq!(sim.last_times(), ["0", "0"]);
 }
 
 #[test]
@@ -73,7 +75,7 @@ fn an_exit_during_a_run_causes_another_one() {
 
     sim.advance(0);
     sim.exit("monitor", 7);
-    assert_eq!(sim.last_queue_time(), "40");
+    assert_eq!(sim.last_times(), ["40", "0"]);
 }
 
 #[test]
