@@ -8,6 +8,7 @@ mod alone;
 mod busy;
 mod calls;
 mod cib;
+mod crash;
 mod daemons;
 mod execd;
 mod failover;
@@ -53,6 +54,8 @@ struct Choice {
 enum Part {
     /// Whole clusters that lose a node.
     Failover,
+    /// Services that crash.
+    Crash,
     /// A large cluster that loses its DC.
     Takeover,
     /// Three members with many remote nodes.
@@ -98,6 +101,7 @@ impl Choice {
         println!("measuring: {name}");
         let table = match part {
             Part::Failover => failover::measure(figure, stage),
+            Part::Crash => crash::measure(stage),
             Part::Takeover => takeover::measure(stage),
             Part::Remotes => remotes::measure(stage),
             Part::Busy => busy::measure(figure, stage),
