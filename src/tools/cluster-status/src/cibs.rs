@@ -20,11 +20,14 @@ pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) const NOT_RUNNING: &str = "Pacemaker does not run on this node, or this user may not ask it";
 pub(crate) const HANGING: &str = "Pacemaker's CIB manager on this node does not answer";
 
-/// Returns the scheduler's input for the host's release, or for the cluster's if that is newer.
+/// Returns the scheduler's input for the host's release, or for the cluster's if that is newer. It plans as the CIB's DC does.
 pub(crate) fn input_of(cib: Document, now: DateTime) -> Input {
     let feature_set = cib.attribute(cib.root(), "crm_feature_set").unwrap_or_default();
     let release = sys_pacemaker_daemon::nearest_release().for_feature_set(feature_set);
-    Input::new(cib, now, release)
+
+    let mut input = Input::new(cib, now, release);
+    input.release = input.recorded_option("dc-version").map_or(release, |version| release.for_dc(version));
+    input
 }
 
 /// Returns the time at which the scheduler has saved a CIB, or else now. Rules depend on its being local time.

@@ -47,8 +47,7 @@ pub(crate) fn options_in_reply(result: Result<Option<Document>, i32>, context: &
 /// Writes the options `have-watchdog`, `dc-version` and `cluster-infrastructure`, and `cluster-name` if it is
 /// unset.
 pub(crate) fn write_properties(context: &mut Context) {
-    // tools compare the version of pacemaker that the DC behaves like
-    let version = format!("{}-systole-{}", context.settings.release.version(), env!("CARGO_PKG_VERSION"));
+    let version = context.settings.release.dc_version();
     let watchdog = if context.settings.has_watchdog { "true" } else { "false" };
     for (name, value) in [("have-watchdog", watchdog), ("dc-version", &version), ("cluster-infrastructure", "corosync")]
     {

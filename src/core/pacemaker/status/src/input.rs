@@ -58,6 +58,13 @@ impl Input {
         self.cib.child(self.configuration?, Some(name))
     }
 
+    /// Returns an option that the cluster sets itself, such as `dc-version`.
+    #[must_use]
+    pub fn recorded_option(&self, name: &str) -> Option<&str> {
+        let mut pairs = self.cib.walk(self.section("crm_config")?).nodes();
+        self.cib.attribute(pairs.find(|pair| self.cib.attribute(*pair, "name") == Some(name))?, "value")
+    }
+
     /// Returns the histories of all resources on the node with this name, in document order.
     #[must_use]
     pub fn recorded_resources(&self, node: &str) -> Vec<Element> {

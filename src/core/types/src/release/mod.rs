@@ -11,6 +11,8 @@ use std::{fmt, str::FromStr};
 
 /// Suffix of a version that selects [`Release::exact`].
 const EXACT: &str = "-exact";
+/// What follows the release in the cluster option `dc-version` if the DC runs Systole.
+const OWN_BUILD: &str = "-systole-";
 /// Feature of a build in which `concurrent-fencing` is true by default.
 const CONCURRENT_FENCING: &str = "default-concurrent-fencing";
 /// Feature of a build in which `concurrent-fencing` is false by default.
@@ -166,6 +168,18 @@ impl Release {
         Release { is_exact: true, ..self }
     }
 
+    /// Returns the cluster option `dc-version` that our DC writes. It begins with the release, because tools compare that.
+    #[must_use]
+    pub fn dc_version(self) -> String {
+        format!("{}{OWN_BUILD}{}", self.version, env!("CARGO_PKG_VERSION"))
+    }
+
+    /// Returns this release as the DC with this `dc-version` has it. Upstream's lacks our fixes.
+    #[must_use]
+    pub fn for_dc(self, dc_version: &str) -> Release {
+        if dc_version.contains(OWN_BUILD) { self } else { self.exact() }
+    }
+
     /// Returns whether upstream made a change in this release or before it, or whether it is a fix for all releases.
     #[must_use]
     pub fn has(self, change: Change) -> bool {
@@ -299,6 +313,14 @@ mod tests {
         for (version, feature_set) in [("3.1.0", "3.21.0"), ("2.1.4", "3.15.0"), ("", ""), ("99999.0.0", "3.20.0")] {
             assert_eq!(features(version, feature_set, "").ok(), None, "{version}");
         }
+    }
+
+    #[test]
+    fn only_our_own_dc_has_the_fixes_for_all_releases() {
+        let keeps_instances =
+            |dc_version: &str| Release::OLDEST.for_dc(dc_version).has(Change::InstancesKeepTheirNodes);
+        assert!(keeps_instances(&Release::OLDEST.dc_version()));
+        assert!(!keeps_instances("2.1.5-a3f44794f94"));
     }
 
     #[test]

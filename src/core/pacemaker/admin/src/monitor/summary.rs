@@ -19,16 +19,6 @@ impl Monitor<'_> {
         self.status.input.cib.attribute(self.status.input.cib.root(), name)
     }
 
-    /// Returns an option that the cluster sets itself.
-    fn recorded(&self, name: &str) -> Option<&str> {
-        let cib = &self.status.input.cib;
-        let pair = cib
-            .walk(self.status.input.section("crm_config")?)
-            .nodes()
-            .find(|pair| cib.attribute(*pair, "name") == Some(name));
-        cib.attribute(pair?, "value")
-    }
-
     fn has_quorum(&self) -> bool {
         self.of_cib("have-quorum").is_some_and(is_true)
     }
@@ -63,14 +53,15 @@ impl Monitor<'_> {
             let state = self.surroundings.launcher.as_ref().map(|health| format!(" ({})", health.describe()));
             outline.item(format_args!(
                 "Stack: {}{}",
-                self.recorded("cluster-infrastructure").unwrap_or("unknown"),
+                self.status.input.recorded_option("cluster-infrastructure").unwrap_or("unknown"),
                 state.unwrap_or_default()
             ));
         }
         match status.dc {
             None => outline.styled_item("warning", "Current DC: NONE"),
             Some(dc) if self.has(Sections::DC) => {
-                let (name, version) = (self.view().node_name(dc), self.recorded("dc-version").unwrap_or("unknown"));
+                let (name, version) =
+                    (self.view().node_name(dc), self.status.input.recorded_option("dc-version").unwrap_or("unknown"));
                 let mixed = if self.has_mixed_versions() { "MIXED-VERSION " } else { "" };
                 let (class, with) = if self.has_quorum() { ("", "with") } else { ("warning", "WITHOUT") };
                 outline.styled_item(
@@ -129,7 +120,9 @@ impl Monitor<'_> {
         }
         markup.begin("summary");
         if self.has(Sections::STACK) {
-            markup.begin("stack").attribute("type", self.recorded("cluster-infrastructure").unwrap_or("unknown"));
+            markup
+                .begin("stack")
+                .attribute("type", self.status.input.recorded_option("cluster-infrastructure").unwrap_or("unknown"));
             markup.optional("pacemakerd-state", self.surroundings.launcher.as_ref().map(|health| &health.state)).end();
         }
         match status.dc {
@@ -138,7 +131,7 @@ impl Monitor<'_> {
                 markup
                     .begin("current_dc")
                     .attribute("present", true)
-                    .attribute("version", self.recorded("dc-version").unwrap_or_default());
+                    .attribute("version", self.status.input.recorded_option("dc-version").unwrap_or_default());
                 markup.attribute("name", &status[dc].name).attribute("id", &status[dc].id);
                 markup
                     .attribute("with_quorum", self.has_quorum())
