@@ -95,7 +95,8 @@ pub(super) fn measure(stack: &str, stage: &Stage) -> Result<Table> {
     let mut table = Table::new(method, "resource", MEDIAN);
 
     for size in sizes {
-        for &side in sides {
+        // Upstream needs hours for the larger cluster.
+        for &side in sides.iter().filter(|side| **side == Side::Systole || size <= SIZES[0] || !stack.is_empty()) {
             println!("{size} resources: {}", side.choose("upstream", "Systole"));
             let mut run = Run::start(side, size, &setup, stage)?;
 

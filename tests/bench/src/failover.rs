@@ -19,10 +19,31 @@ struct Case {
     adjust: fn(&mut Plan),
 }
 
-const CASES: [Case; 9] = [
-    Case { name: "2 nodes, default timers", nodes: 2, rounds: (10, 10), adjust: |plan| plan.token = 3000 },
-    Case { name: "2 nodes, `token: 1000`", nodes: 2, rounds: (10, 10), adjust: |_| {} },
-    Case { name: "2 nodes, `token: 300`", nodes: 2, rounds: (0, 10), adjust: |plan| plan.token = 300 },
+const CASES: [Case; 10] = [
+    Case {
+        name: "2 nodes, the DC fails",
+        nodes: 2,
+        rounds: (10, 10),
+        adjust: |plan| (plan.token, plan.loses_dc) = (3000, Some(true)),
+    },
+    Case {
+        name: "2 nodes, the other node fails",
+        nodes: 2,
+        rounds: (10, 10),
+        adjust: |plan| (plan.token, plan.loses_dc) = (3000, Some(false)),
+    },
+    Case {
+        name: "2 nodes, `token: 1000`, the DC fails",
+        nodes: 2,
+        rounds: (10, 10),
+        adjust: |plan| plan.loses_dc = Some(true),
+    },
+    Case {
+        name: "2 nodes, `token: 300`, the DC fails",
+        nodes: 2,
+        rounds: (0, 10),
+        adjust: |plan| (plan.token, plan.loses_dc) = (300, Some(true)),
+    },
     Case { name: "2 nodes, split", nodes: 2, rounds: (10, 10), adjust: |plan| plan.only = Fault::Split },
     Case { name: "8 nodes, 100 resources", nodes: 8, rounds: (3, 10), adjust: |plan| plan.resources = 100 },
     Case { name: "8 nodes, 500 resources", nodes: 8, rounds: (0, 3), adjust: |plan| plan.resources = 500 },

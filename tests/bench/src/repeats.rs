@@ -1,8 +1,8 @@
 //! `make bench ONLY=repeats`: repeats a fault many times on real clusters, and counts or times what happens.
 
 use clap::ValueEnum;
-use harness::hosts;
 use harness::virtual_ip::{ADDRESS, await_ping_reply};
+use harness::{hosts, trials::find_dc};
 use std::{
     collections::BTreeMap,
     ffi::OsString,
@@ -53,6 +53,8 @@ pub(super) struct Plan {
     pub(super) resources: usize,
     /// Keep resources where they run, so that only those of a lost node move.
     pub(super) sticky: bool,
+    /// Whether the node that loses its power is the DC. With `None`, that is left to the cluster.
+    pub(super) loses_dc: Option<bool>,
 }
 
 /// What was measured after one fault.
@@ -94,6 +96,7 @@ pub(super) fn repeats(stage: &Stage) -> Result<()> {
         resources: settings::parse("RESOURCES", 0)?,
         token_coefficient: None,
         sticky: false,
+        loses_dc: None,
     };
     if matches!(plan.only, Fault::Split | Fault::RandomSplit) && plan.members.len() != 2 {
         return Err("a split needs exactly two members, such as `systole,systole`".to_owned());
@@ -122,7 +125,16 @@ impl Plan {
     /// Returns the plan for failovers with the usual timers, and only the address.
     pub(super) fn failovers(members: Members, rounds: u32) -> Plan {
         let token = NetworkSettings::KNET.token;
-        Plan { only: Fault::Failover, members, rounds, token, token_coefficient: None, resources: 0, sticky: false }
+        Plan {
+            only: Fault::Failover,
+            members,
+            rounds,
+            token,
+            token_coefficient: None,
+            resources: 0,
+            sticky: false,
+            loses_dc: None,
+        }
     }
 
     /// Starts cluster `number`, and waits until all its resources run.
@@ -158,7 +170,7 @@ impl Plan {
                 Fault::Split | Fault::RandomSplit => {
                     split_cluster(&mut cluster).map(|time| time.map(|time| (time, None)))
                 }
-                Fault::Failover => fail_over(&mut cluster).map(Some),
+                Fault::Failover => fail_over(&mut cluster, self.loses_dc).map(Some),
                 Fault::Busy => stay_busy(&cluster).map(|time| Some((time, None))),
             };
             let place = format!("cluster {number}, round {round} of {count}");
@@ -273,7 +285,7 @@ fn stay_busy(cluster: &Cluster) -> Result<Duration> {
 
 /// Cuts the power of the node with the address. Returns the times until the address answers again, and until the node's dummy
 /// resources run elsewhere.
-fn fail_over(cluster: &mut Cluster) -> Result<(Duration, Option<Duration>)> {
+fn fail_over(cluster: &mut Cluster, loses_dc: Option<bool>) -> Result<(Duration, Option<Duration>)> {
     // the returned node is probed for each resource, and may take the address or the fence device
     thread::sleep(SURVIVAL);
     let fenced = |cluster: &Cluster| (0..cluster.size()).find(|host| !cluster.has_power(*host));
@@ -282,6 +294,10 @@ fn fail_over(cluster: &mut Cluster) -> Result<(Duration, Option<Duration>)> {
     })?;
     if let Some(host) = fenced(cluster) {
         return Err(format!("{} was fenced without a fault", host_name(host)));
+    }
+    if let Some(loses_dc) = loses_dc {
+        let dc = find_dc(cluster)?;
+        move_address(cluster, if loses_dc { dc } else { (dc + 1) % cluster.size() })?;
     }
     cluster.wait_until(TIMEOUT, "the address on a node", |cluster| cluster.holders(ADDRESS).len() == 1)?;
     let lost = cluster.holders(ADDRESS).first().copied().unwrap_or_default();
@@ -303,4 +319,14 @@ fn fail_over(cluster: &mut Cluster) -> Result<(Duration, Option<Duration>)> {
     })?;
     let since = |time: SystemTime| time.duration_since(begin).unwrap_or_default();
     Ok((since(answered), last.map(since)))
+}
+
+/// Makes the address prefer a host, and waits until it is there and the cluster has settled.
+fn move_address(cluster: &Cluster, host: usize) -> Result<()> {
+    let location = format!("<rsc_location id='vip-home' rsc='vip' node='{}' score='100'/>", host_name(host));
+    let modify = ["cibadmin", "--modify", "--allow-create", "--scope", "constraints", "--xml-text", &location];
+    cluster.run_checked(0, 30, &modify)?;
+    cluster.wait_until(TIMEOUT, "the address has moved", |cluster| {
+        cluster.holders(ADDRESS) == [host] && is_settled(cluster, 0)
+    })
 }
