@@ -2,7 +2,8 @@
 case $0 in
 nginx)
   echo 'pid /run/nginx.pid; error_log /run/nginx.log; events {} http { access_log off; server { return 200; } }' >/run/nginx.conf
-  agent='ocf:heartbeat:nginx params configfile=/run/nginx.conf' interval=10 watched=/run/nginx.pid
+  agent='class="ocf" provider="heartbeat" type="nginx"' parameters=configfile=/run/nginx.conf
+  interval=10 watched=/run/nginx.pid
   processes='^nginx:'
   serves() { curl --silent --fail --noproxy '*' localhost; }
   ;;
@@ -10,7 +11,8 @@ Redis)
   mkdir /run/redis
   mount -t tmpfs tmpfs /var/log/redis
   echo 'dir /run/redis' >/run/redis.conf
-  agent='ocf:heartbeat:redis params config=/run/redis.conf user=root' interval=45 watched=/run/redis/redis-server.pid
+  agent='class="ocf" provider="heartbeat" type="redis"' parameters='config=/run/redis.conf user=root'
+  interval=45 watched=/run/redis/redis-server.pid
   processes='redis-server .*:6379$'
   serves() { redis-cli ping; }
   ;;
@@ -19,20 +21,29 @@ systemd_unit)
   run=/proc/$(cat /run/machine)/root/run
   ln -s "$run/dbus" "$run/systemd" /run
   printf '[Service]\nExecStart=/usr/bin/redis-server --port 6380 --dir /run\n' >/run/systemd/system/cache.service
-  agent=systemd:cache interval=60 watched=true
+  agent='class="systemd" type="cache"' parameters=''
+  interval=60 watched=true
   processes='redis-server .*:6380$'
   serves() { redis-cli -p 6380 ping; }
   ;;
 esac
+
+nvpair() { echo "<nvpair id='$0-$1' name='$1' value='$2'/>"; }
 
 await_service() {
   until serves >/dev/null 2>&1; do sleep 0.02; done
 }
 
 crm_attribute --name stonith-enabled --update false
-crm configure load update - <<END
-primitive $0 $agent meta monitor-on-exit=$watched op monitor interval=${interval}s timeout=100s
-location $0-home $0 resource-discovery=exclusive inf: $(uname -n)
+cibadmin --modify --allow-create --scope configuration --xml-pipe <<END
+<configuration>
+  <resources><primitive id="$0" $agent>
+    <instance_attributes id="$0-parameters">$(for pair in $parameters; do nvpair "${pair%%=*}" "${pair#*=}"; done)</instance_attributes>
+    <meta_attributes id="$0-meta">$(nvpair monitor-on-exit "$watched")</meta_attributes>
+    <operations><op id="$0-monitor" name="monitor" interval="${interval}s" timeout="100s"/></operations>
+  </primitive></resources>
+  <constraints><rsc_location id="$0-home" rsc="$0" node="$(uname -n)" score="INFINITY" resource-discovery="exclusive"/></constraints>
+</configuration>
 END
 await_service
 
