@@ -269,7 +269,7 @@ impl Breakage {
         }
 
         for host in 0..3 {
-            lab.shell(host, &format!("'{}' --plugin; case $? in 1 | 2) ;; *) exit 1 ;; esac", lab.viewer))?;
+            lab.shell(host, &format!("'{}' --plugin && exit 1; [ $? -le 2 ]", lab.viewer))?;
         }
 
         // Only a failure after the loss counts.

@@ -79,7 +79,7 @@ fn try_faults(name: &str, agent: &str, stage: &Stage) -> Result<()> {
          op demote timeout=120 op notify timeout=90 op monitor interval=15 timeout=60 role=Promoted \
          op monitor interval=16 timeout=60 role=Unpromoted
 clone dbs db meta promotable=true notify=true
-location lead dbs role=Promoted 50: n1"
+location lead dbs role=Promoted 1000: n1"
     ))?;
     lab.shell(0, "until crm_resource --locate -r dbs | grep -q 'n1 Promoted'; do sleep 1; done")?;
     call(&lab, 1, &format!("{name}_connect"))?;

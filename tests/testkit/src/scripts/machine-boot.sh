@@ -17,6 +17,7 @@ if mkdir ../booted; then
   hostname > etc/hostname
   rm -f etc/systemd/system/*.wants/* etc/systemd/system/*.requires/*
   find var/lib/corosync var/lib/pacemaker var/log/pacemaker -type f -delete
+  rm -rf var/lib/cluster-status
   cp -a /etc/corosync/. etc/corosync
 fi
 pivot_root . mnt
