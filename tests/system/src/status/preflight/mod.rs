@@ -39,12 +39,11 @@ const HISTORY: [&str; 8] = [
 ];
 
 /// The severity and a part of the text of each finding for `obstacles.sh`.
-const OBSTACLES: [(&str, &str); 15] = [
+const OBSTACLES: [(&str, &str); 14] = [
     ("warning", "section nozzle"),
     ("warning", "logging.fileline"),
     ("warning", "PCMK_dh_max_bits=1024"),
     ("warning", "PCMK_ipc_type=posix"),
-    ("warning", "PCMK_panic_action=off"),
     ("warning", "/opt/internal would not run with the standalone packages: Systole does not export pcmk__strcmp"),
     ("warning", "/opt/variable would not run"),
     ("warning", "/run/deleted (running) would not run"),
@@ -171,8 +170,10 @@ impl Node {
         let answer = self.ask("", 1)?;
         OBSTACLES.into_iter().try_for_each(|finding| require(has_finding(&answer, finding), finding.1, &answer))?;
         require(has_finding(&answer, ("warning", "delays n2 by 3 s")), "the changed delay", &answer)?;
-        let has_timeout = has_finding(&answer, ("warning", "pcmk_off_timeout"));
-        require(has_timeout != self.member.is_debian_13, "a changed timeout only for 2.1.5", &answer)?;
+        for setting in ["pcmk_off_timeout", "PCMK_panic_action=off"] {
+            let is_found = has_finding(&answer, ("warning", setting));
+            require(is_found != self.member.is_debian_13, &format!("{setting} only for 2.1.5"), &answer)?;
+        }
 
         self.shell(include_str!("refusals.sh"))?;
         let answer = self.ask("", 2)?;

@@ -1,21 +1,5 @@
 # Advice about fencing, and about nodes that have left. A node without power boots again before the next function.
 
-on_n2_the_device_has_never_switched() {
-  says n2 cluster-status verify
-  follow 'To test that, run: ' 'stonith_admin --reboot *' cluster-status check
-  # The DC may see the node's loss before the result, and fence it again.
-  settle
-}
-
-on_n1_report_the_restart() {
-  says n1 cluster-status verify
-}
-
-on_n2_the_device_is_proven() {
-  says n2 cluster-status verify
-  not says 'stonith_admin --reboot n1' cluster-status check
-}
-
 # Loses n1 with db, and repairs the device once the cluster has given up.
 give_up() {
   eventually says 'running on: n1' crm_resource --locate --resource db
