@@ -54,7 +54,9 @@ fn follow(stage: &Stage) -> Result<()> {
         .ok_or("n1's page does not show vip")?;
 
     // Ctrl-C in a shell leaves the playground running. Then a second prompt takes the power from under that shell.
+    // A busy bash can miss a Ctrl-C just after its prompt, so it goes to a program that prints one.
     terminal.enter("shell n2")?;
+    terminal.enter("sh -c 'printf \"n%s# \" 2; exec sleep infinity'")?;
     terminal.keyboard.write_all(b"\x03").map_err(to_text)?;
     terminal.await_prompt()?;
     Terminal::start(stage, None)?.enter("off n2")?;
