@@ -120,9 +120,15 @@ impl Scores {
     /// change [`Scores::in_table_order`].
     #[must_use]
     pub fn copy_without_counts(&self) -> Scores {
+        self.copy_repeatedly(1)
+    }
+
+    /// Returns the last of `times` copies, each made from the one before by [`Scores::copy_without_counts`].
+    #[must_use]
+    pub fn copy_repeatedly(&self, times: usize) -> Scores {
         let mut copy = self.clone();
         copy.iter_mut().for_each(|(_, entry)| entry.count = 0);
-        copy.copies += 1;
+        copy.copies += times;
         copy
     }
 

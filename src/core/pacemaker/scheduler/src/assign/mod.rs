@@ -12,6 +12,7 @@ mod preference;
 mod primitive;
 mod promotable;
 mod sort;
+mod sums;
 mod unshuffle;
 
 pub(crate) use assignments::Assignments;
@@ -26,8 +27,9 @@ use core_status::{Kind, NodeIndex, PlacementStrategy, Replica, RscFlags, RscId, 
 use core_types::Change;
 use follow::decides_node;
 use instance::Distribution;
-use preference::{MergeOptions, Preferences};
+use preference::{MergeOptions, Preferences, sees_hosts};
 use promotable::Promotions;
+use sums::KnownSums;
 
 /// What the choice of nodes reads and changes.
 pub(crate) struct Placing<'a> {
@@ -54,14 +56,19 @@ impl Placing<'_> {
     }
 
     /// Adds the scores of a resource's dependents, and of theirs, to its own.
-    fn add_dependents_scores(&mut self, rsc: RscId, round: Round) {
+    fn add_dependents_scores(&mut self, rsc: RscId, round: Round, sums: &mut KnownSums) {
         let select = MergeOptions { this_with: false, active: true, nonnegative: self.status[rsc].is_clone() };
         let mut ids = self.colocations.influencing(self.status, rsc);
         ids.retain(|id| round.includes(&self.colocations[*id]));
         for id in ids {
-            let scores =
-                self.preferences().add((rsc, &self.status[rsc].allowed), self.colocations[id].dependent, id, select);
+            let mut preferences = self.preferences();
+            // The sums for a resource that sees hosts differ from those for other resources.
+            if !sees_hosts(self.status, rsc) {
+                preferences = preferences.keeping(sums);
+            }
+            let scores = preferences.add((rsc, &self.status[rsc].allowed), self.colocations[id].dependent, id, select);
             self.status[rsc].allowed = scores;
+            sums.forget(rsc);
             self.record(rsc, &Cause::Preferences(id));
         }
     }
@@ -127,7 +134,8 @@ pub(crate) fn assign_all(mut placing: Placing<'_>, tickets: &Tickets) {
         status.resources.outermost().iter().partition(|rsc| status[**rsc].is_connection);
     connections.retain(|_| status.nodes.has_remote());
     let in_progress = vec![false; status.resources.ids().len()];
-    let mut placer = Placer { placing, promotions: Promotions::new(tickets), steps: Vec::new(), in_progress };
+    let promotions = Promotions::new(tickets);
+    let mut placer = Placer { placing, promotions, steps: Vec::new(), in_progress, sums: KnownSums::default() };
     for connection in connections {
         let target = placer.placing.status[connection].partial_migration.map(|(_, target)| target);
         placer.run(connection, target);
@@ -169,6 +177,26 @@ enum Step {
     End(RscId),
 }
 
+impl Step {
+    /// Returns the only resource whose scores or colocations the step can change. Returns `None` if it may change others, or the
+    /// state or host of a node.
+    fn only_subject(&self, status: &Status) -> Option<RscId> {
+        let (Step::Place(rsc, _)
+        | Step::Primitive(rsc, _)
+        | Step::Follow(rsc, _)
+        | Step::Apply(rsc, ..)
+        | Step::Consider(rsc, _)
+        | Step::Choose(rsc, _)
+        | Step::End(rsc)) = *self
+        else {
+            return None;
+        };
+        let outermost = status[rsc].parent.unwrap_or(rsc);
+        let is_plain = status[outermost].parent.is_none() && !status[outermost].has_instances();
+        (is_plain && !status[rsc].is_connection && status[rsc].fillers.is_empty()).then_some(rsc)
+    }
+}
+
 /// Decides in which order resources are assigned.
 struct Placer<'a> {
     placing: Placing<'a>,
@@ -177,6 +205,8 @@ struct Placer<'a> {
     steps: Vec<Step>,
     /// Resources that are being assigned. A cycle of colocations ends at them.
     in_progress: Vec<bool>,
+    /// What dependents prefer. Without it, each member of a chain would sum the scores of all members after it.
+    sums: KnownSums,
 }
 
 impl Placer<'_> {
@@ -187,7 +217,12 @@ impl Placer<'_> {
             if !self.placing.status.count_steps(rsc, 100 + 10 * self.placing.status.nodes.count()) {
                 return;
             }
+            let subject = step.only_subject(self.placing.status);
             self.take(step);
+            match subject {
+                Some(subject) => self.sums.forget(subject),
+                None => self.sums.forget_all(),
+            }
         }
     }
 
@@ -224,13 +259,13 @@ impl Placer<'_> {
                 }
                 self.placing.record(rsc, &Cause::Colocation(id));
             }
-            Step::Consider(rsc, round) => self.placing.add_dependents_scores(rsc, round),
+            Step::Consider(rsc, round) => self.placing.add_dependents_scores(rsc, round, &mut self.sums),
             Step::Choose(rsc, prefer) => {
                 primitive::choose_node(&mut self.placing, rsc, prefer);
                 self.in_progress[rsc.index()] = false;
             }
             Step::Instances(clone) => {
-                self.placing.add_dependents_scores(clone, Round::All);
+                self.placing.add_dependents_scores(clone, Round::All, &mut self.sums);
                 self.placing.trace.show_scores(self.placing.status, clone);
                 self.steps.extend([
                     Step::End(clone),
@@ -308,6 +343,7 @@ impl Placer<'_> {
         status[group].role = status[*first].role;
         if !status.has(Change::InheritedColocations) {
             colocations.move_to_members(status, group);
+            status[group].children.iter().for_each(|member| self.sums.forget(*member));
         }
         trace.show_scores(status, group);
         self.steps.extend(status[group].children.iter().rev().map(|member| Step::Place(*member, prefer)));

@@ -1,53 +1,18 @@
-//! Sums the node scores of colocated resources where many chains of colocations lead to the same resource.
+//! Sums the node scores of colocated resources where chains of colocations are long, or many lead to the same resource.
 //!
 //! The sums for each resource are computed once. See `preference` for what "reachable" means.
 
-use super::preference::{Link, MergeInput, Preferences};
+use super::{
+    preference::{Link, MergeInput, Preferences, STEPS_MAX},
+    sums::{KnownSums, Source, Sums},
+};
 use core_cib_model::values::INFINITY;
 use core_status::{RscId, Scores};
 use core_types::Change;
-use std::{
-    collections::{HashMap, hash_map::Entry},
-    rc::Rc,
-};
+use rustc_hash::FxHashSet;
 
-/// The sum of what resources add to the score of a node, one after the other.
-#[derive(Clone, Copy, Debug, Default)]
-struct Sum {
-    total: i64,
-    /// The lowest and the highest sum in between. If neither reaches a limit, the order of the additions does not matter.
-    low: i64,
-    high: i64,
-    /// Whether a resource forbids the node. No preference can undo this.
-    is_forbidden: bool,
-}
-
-impl Sum {
-    /// Returns the sum of a single score. `-INFINITY` bans the node instead of adding to the total.
-    fn of(score: i32) -> Sum {
-        let total = if score <= -INFINITY { 0 } else { i64::from(score) };
-        Sum { total, low: total.min(0), high: total.max(0), is_forbidden: score <= -INFINITY }
-    }
-
-    /// Appends the additions in `next`, and updates the lowest and highest intermediate sum.
-    fn add(&mut self, next: &Sum) {
-        self.low = self.low.min(self.total.saturating_add(next.low));
-        self.high = self.high.max(self.total.saturating_add(next.high));
-        self.total = self.total.saturating_add(next.total);
-        self.is_forbidden |= next.is_forbidden;
-    }
-}
-
-/// Sums by the index of the node.
-type Sums = Vec<Sum>;
-
-/// Appends the additions in `next` to `sums`, node by node.
-fn add_all(sums: &mut Sums, next: &[Sum]) {
-    sums.iter_mut().zip(next).for_each(|(sum, next)| sum.add(next));
-}
-
-/// A resource, and the bits of the factor that it passes on to the resources that are reachable from it.
-type Source = (RscId, u32);
+/// Average number of sums that are kept for a resource. It has one for each factor with which it is reached.
+const KEPT_PER_RESOURCE: usize = 8;
 
 /// A resource for which the scores of reachable resources are being summed.
 struct PendingSum {
@@ -58,21 +23,32 @@ struct PendingSum {
     next: usize,
 }
 
+impl PendingSum {
+    fn sources(&self) -> impl Iterator<Item = Source> {
+        self.parts.iter().flat_map(|(_, sources)| sources).copied()
+    }
+}
+
 impl Preferences<'_> {
     /// Computes the result of [`Preferences::merge_colocated_scores`] from sums that are cached for each resource. Returns
     /// `None` if the result could differ, for example in a cycle of colocations or if the order of additions matters.
-    pub(super) fn merge_by_sums(&self, request: &MergeInput) -> Option<Scores> {
-        let mut scores = request.scores.clone()?;
-        let (own, sources) = self.addends_of(request.rsc, request.link);
-        let mut known: HashMap<Source, Option<Rc<Sums>>> = HashMap::new();
-        let mut sums = own;
+    pub(super) fn merge_by_sums(&self, request: &MergeInput, known: &mut KnownSums) -> Option<Scores> {
+        let scores = request.scores.as_ref()?;
+        known.limit_to(KEPT_PER_RESOURCE * self.status().resources.ids().len());
+        let (mut sums, sources) = self.addends_of(request.rsc, request.link)?;
         for source in sources {
-            self.sum_reachable(source, request, &mut known)?;
-            add_all(&mut sums, known.get(&source)?.as_ref()?);
+            self.sum_reachable(source, request, known)?;
+            sums.add(known.get(source)?);
         }
+
+        // Each visit takes two steps and copies the table, which can change its order. Larger numbers of copies are not
+        // tracked, because they can grow exponentially.
+        let mut scores =
+            if sums.visits <= STEPS_MAX / 2 { scores.copy_repeatedly(sums.visits) } else { scores.clone() };
+
         // with such a node, no part is left out
         let is_always_usable = scores.iter().any(|(node, entry)| {
-            let sum = &sums[node.index()];
+            let sum = &sums.by_node[node.index()];
             entry.score >= 0
                 && !sum.is_forbidden
                 && i64::from(entry.score) + sum.low >= 0
@@ -80,15 +56,17 @@ impl Preferences<'_> {
         });
         let bound = i64::from(INFINITY);
         for (node, entry) in scores.iter_mut() {
-            let (sum, own) = (&sums[node.index()], i64::from(entry.score));
-            let (is_low, is_high) = (own + sum.low <= -bound, own + sum.high >= bound);
+            let (sum, own) = (&sums.by_node[node.index()], i64::from(entry.score));
+            let is_forbidden = sum.is_forbidden || own <= -bound;
+            let is_low = own.saturating_add(sum.low) <= -bound;
+            let is_high = sum.is_required || own.saturating_add(sum.high) >= bound;
             let may_be_spared = request.select.nonnegative
                 && own > -bound
-                && (sum.is_forbidden || (own + sum.low < 0 && own + sum.high >= 0));
-            if may_be_spared || (is_low && is_high && !sum.is_forbidden) {
+                && (sum.is_forbidden || (own.saturating_add(sum.low) < 0 && own.saturating_add(sum.high) >= 0));
+            if may_be_spared || (is_low && is_high && !is_forbidden) {
                 return None;
             }
-            entry.score = match (is_low || sum.is_forbidden, is_high) {
+            entry.score = match (is_low || is_forbidden, is_high) {
                 (true, _) => -INFINITY,
                 (_, true) => INFINITY,
                 _ => i32::try_from(own + sum.total).ok()?,
@@ -98,59 +76,54 @@ impl Preferences<'_> {
     }
 
     /// Returns a resource's own weighted scores as sums, and the resources whose colocations must be summed as well.
-    /// The first member stands for a group.
-    fn addends_of(&self, rsc: RscId, link: Link) -> (Sums, Vec<Source>) {
+    /// The first member stands for a group. Returns `None` for an empty group, which adds nothing.
+    fn addends_of(&self, rsc: RscId, link: Link) -> Option<(Sums, Vec<Source>)> {
         let factor = self.passed_on(link.factor).to_bits();
         let mut sources = vec![(rsc, factor)];
         let mut member = rsc;
-        while self.status()[member].is_group()
-            && let Some(first) = self.status()[member].children.first()
-        {
-            member = *first;
+        let mut visits = 1;
+        while self.status()[member].is_group() {
+            member = *self.status()[member].children.first()?;
             if self.status().has(Change::InheritedColocations) {
                 sources.clear();
             }
             sources.insert(0, (member, factor));
+            visits += 1;
         }
-        let own = self.weighted_scores(member, link).into_iter().map(Sum::of).collect();
-        (own, sources)
+        Some((Sums::of(self.weighted_scores(member, link), visits), sources))
     }
 
     /// Stores in `known` the summed scores of all resources that are reachable from `source`. Returns `None` for a
     /// cycle of colocations, or if planning exceeded its limit of steps.
-    fn sum_reachable(
-        &self,
-        source: Source,
-        request: &MergeInput,
-        known: &mut HashMap<Source, Option<Rc<Sums>>>,
-    ) -> Option<()> {
-        let mut open = Vec::new();
-        if let Entry::Vacant(entry) = known.entry(source) {
-            entry.insert(None);
-            open.push(self.begin_sum(source, request)?);
+    fn sum_reachable(&self, source: Source, request: &MergeInput, known: &mut KnownSums) -> Option<()> {
+        if known.get(source).is_some() {
+            return Some(());
         }
+
+        let mut open = vec![self.begin_sum(source, request)?];
+        let mut being_summed = FxHashSet::from_iter([source.0]);
         while let Some(mut current) = open.pop() {
-            let mut needed = current.parts.iter().flat_map(|(_, sources)| sources).skip(current.next);
-            let missing = needed.position(|source| !matches!(known.get(source), Some(Some(_))));
-            let Some(skipped) = missing else {
-                let mut sums = vec![Sum::default(); self.status().nodes.count()];
-                for (own, sources) in &current.parts {
-                    add_all(&mut sums, own);
-                    for source in sources {
-                        add_all(&mut sums, known.get(source)?.as_ref()?);
-                    }
+            let missing = current.sources().enumerate().skip(current.next).find(|(_, next)| known.get(*next).is_none());
+            if let Some((index, next)) = missing {
+                if !being_summed.insert(next.0) {
+                    // its colocations form a cycle
+                    return None;
                 }
-                known.insert(current.source, Some(Rc::new(sums)));
+                current.next = index + 1;
+                open.push(current);
+                open.push(self.begin_sum(next, request)?);
                 continue;
-            };
-            current.next += skipped;
-            let source = *current.parts.iter().flat_map(|(_, sources)| sources).nth(current.next)?;
-            if known.insert(source, None).is_some() {
-                // the resource is being summed: its colocations form a cycle
-                return None;
             }
-            open.push(current);
-            open.push(self.begin_sum(source, request)?);
+
+            let mut sums = Sums::of(vec![0; self.status().nodes.count()], 0);
+            for (own, sources) in &current.parts {
+                sums.add(own);
+                for source in sources {
+                    sums.add(known.get(*source)?);
+                }
+            }
+            known.insert(current.source, sums, current.sources().map(|(rsc, _)| rsc));
+            being_summed.remove(&current.source.0);
         }
         Some(())
     }
@@ -159,11 +132,12 @@ impl Preferences<'_> {
     /// already, or if planning exceeded its limit of steps.
     fn begin_sum(&self, (rsc, factor): Source, request: &MergeInput) -> Option<PendingSum> {
         let (link, select) = (Link { factor: f32::from_bits(factor), ..request.link }, request.select);
-        let work = (1 + self.colocations_to_merge(rsc, select).len()) * (50 + 10 * self.status().nodes.count());
+        let colocations = self.colocations_to_merge(rsc, select);
+        let work = (1 + colocations.len()) * (50 + 10 * self.status().nodes.count());
         if self.is_on_chain(rsc) || !self.status().count_steps(rsc, work) {
             return None;
         }
-        let parts = self.colocations_to_merge(rsc, select).into_iter().map(|id| {
+        let parts = colocations.into_iter().filter_map(|id| {
             let (other, link) = self.extend(link, id, select);
             self.addends_of(other, link)
         });
@@ -243,7 +217,7 @@ mod tests {
                 let locations = Locations::default();
                 let mut preferences = Preferences::new(&status, &colocations, &locations);
                 let request = request(&status, &colocations);
-                let Some(sums) = preferences.merge_by_sums(&request) else { continue };
+                let Some(sums) = preferences.merge_by_sums(&request, &mut KnownSums::default()) else { continue };
                 assert_eq!(
                     preferences.merge_along_paths(request, usize::MAX),
                     Some(Some(sums)),
@@ -253,6 +227,44 @@ mod tests {
             }
         }
         assert!(compared > 14, "only {compared} could be summed");
+    }
+
+    #[test]
+    fn a_required_node_stays_required_after_a_negative_score() {
+        // a2 requires node3, which a0 dislikes
+        let (mut status, colocations) = layers_of(3, &[INFINITY], Release::OLDEST);
+        let first = status.resources.find("a0").unwrap();
+        status[first].allowed.iter_mut().for_each(|(_, entry)| entry.score = -5);
+        status[first].allowed.iter_mut().take(1).for_each(|(_, entry)| entry.score = 0);
+        let locations = Locations::default();
+        let mut preferences = Preferences::new(&status, &colocations, &locations);
+        let mut request = request(&status, &colocations);
+        request.rsc = status.resources.find("a2").unwrap();
+        request.link.factor = 1.0;
+
+        let sums = preferences.merge_by_sums(&request, &mut KnownSums::default()).expect("sums");
+        assert!(sums.iter().any(|(_, entry)| entry.score == INFINITY), "{sums:?}");
+        assert_eq!(preferences.merge_along_paths(request, usize::MAX), Some(Some(sums)));
+    }
+
+    #[test]
+    fn kept_sums_follow_a_change_of_scores() {
+        let (mut status, colocations) = layers_of(6, &[10, 700, 300, 40], Release::OLDEST);
+        let locations = Locations::default();
+        let mut known = KnownSums::default();
+        let mut results = Vec::new();
+        for name in ["b5", "a3", "b2"] {
+            let rsc = status.resources.find(name).unwrap();
+            status.add_location(rsc, None, 100_000);
+            known.forget(rsc);
+
+            let mut preferences = Preferences::new(&status, &colocations, &locations);
+            let request = request(&status, &colocations);
+            let sums = preferences.merge_by_sums(&request, &mut known).expect("sums");
+            assert!(!results.contains(&sums), "{name} counts");
+            results.push(sums.clone());
+            assert_eq!(preferences.merge_along_paths(request, usize::MAX), Some(Some(sums)), "{name}");
+        }
     }
 
     #[test]

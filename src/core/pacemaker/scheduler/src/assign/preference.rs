@@ -3,7 +3,7 @@
 //! A resource is *reachable* from another one if a chain of colocations leads to it. All steps of a chain go from
 //! primary to dependent, or all go the other way.
 
-use super::has_usable_node;
+use super::{has_usable_node, sums::KnownSums};
 use crate::{
     ColocationId, Colocations,
     constraint::{Place, Side},
@@ -19,7 +19,10 @@ use std::collections::HashMap;
 const SPARED: i32 = -100 * INFINITY;
 
 /// Number of visits after which summing the scores may take less time than following all paths.
-const STEPS_MAX: usize = 2000;
+pub(super) const STEPS_MAX: usize = 2000;
+
+/// The same for sums that are kept. All members of a chain then share their cost.
+const STEPS_MAX_IF_KEPT: usize = 32;
 
 /// Options for adding the node scores of colocated resources.
 #[derive(Clone, Copy, Debug, Default)]
@@ -71,11 +74,18 @@ pub(super) struct Preferences<'a> {
     locations: &'a Locations,
     /// The resources on the current chain. A cycle ends at them.
     chain: FxHashSet<RscId>,
+    /// The sums from earlier requests, if the caller keeps them.
+    kept: Option<&'a mut KnownSums>,
 }
 
 impl<'a> Preferences<'a> {
     pub(super) fn new(status: &'a Status, colocations: &'a Colocations, locations: &'a Locations) -> Preferences<'a> {
-        Preferences { status, colocations, locations, chain: FxHashSet::default() }
+        Preferences { status, colocations, locations, chain: FxHashSet::default(), kept: None }
+    }
+
+    /// Reuses and extends the sums of earlier requests. All of these must follow colocations in the same direction.
+    pub(super) fn keeping(self, sums: &'a mut KnownSums) -> Preferences<'a> {
+        Preferences { kept: Some(sums), ..self }
     }
 
     /// Leaves out the scores of one resource, and of those that are only reachable through it.
@@ -125,13 +135,15 @@ impl<'a> Preferences<'a> {
     /// The reference follows every path of colocations, and their number can grow exponentially. After [`STEPS_MAX`]
     /// visits, the scores of each resource are therefore summed only once, if that gives the same result.
     pub(super) fn merge_colocated_scores(&mut self, request: MergeInput) -> Option<Scores> {
-        match self.merge_along_paths(request.clone(), STEPS_MAX) {
-            Some(result) => result,
-            None => match self.merge_by_sums(&request) {
-                Some(scores) => Some(scores),
-                None => self.merge_along_paths(request, usize::MAX).flatten(),
-            },
+        let steps_max = if self.kept.is_some() { STEPS_MAX_IF_KEPT } else { STEPS_MAX };
+        if let Some(result) = self.merge_along_paths(request.clone(), steps_max) {
+            return result;
         }
+
+        let mut kept = self.kept.take();
+        let summed = self.merge_by_sums(&request, kept.as_deref_mut().unwrap_or(&mut KnownSums::default()));
+        self.kept = kept;
+        summed.or_else(|| self.merge_along_paths(request, usize::MAX).flatten())
     }
 
     /// Computes the result of [`Preferences::merge_colocated_scores`] by following every path of colocations. The outer `None`
@@ -266,9 +278,7 @@ impl<'a> Preferences<'a> {
         let allowed = with_group.as_ref().unwrap_or(&status[rsc].allowed);
         let usable = allowed.iter().filter(|(node, _)| status[*node].is_usable());
         let mut scores = vec![-INFINITY; status.nodes.count()];
-        let sees_hosts = |rsc: RscId| status.resources.is_content(rsc) || status.resources.refers_to_host(rsc);
-        if colocation.attribute.is_some() || (status.nodes.has_remote() && (sees_hosts(rsc) || sees_hosts(link.target)))
-        {
+        if colocation.attribute.is_some() || sees_hosts(status, rsc) || sees_hosts(status, link.target) {
             let mut best: HashMap<Place, i32> = HashMap::new();
             for (node, entry) in usable {
                 let known = best.entry(colocation.place(status, rsc, node)).or_insert(-INFINITY);
@@ -292,6 +302,11 @@ impl<'a> Preferences<'a> {
         }
         scores
     }
+}
+
+/// Returns whether a guest may count as its host in the colocations of a resource.
+pub(super) fn sees_hosts(status: &Status, rsc: RscId) -> bool {
+    status.nodes.has_remote() && (status.resources.is_content(rsc) || status.resources.refers_to_host(rsc))
 }
 
 /// Adds `weighted`, indexed by node, to `scores`. With `nonnegative`, a positive score that would become negative

@@ -7,6 +7,7 @@ use crate::{Action, ActionFlags, ActionId, Assignments, Draft, Link, Order, Orde
 use core_cib_model::values::is_true;
 use core_status::{Role, RscId, Task};
 use core_types::Change;
+use rustc_hash::FxHashSet;
 
 /// Marks actions that were visited. Each visit has its own number, so that nothing must be cleared.
 #[derive(Default)]
@@ -29,13 +30,14 @@ impl Marks {
 /// Orders all probes before restarts, and before what `orders` put after stops.
 pub(super) fn order_probes(draft: &mut Draft, assignments: &Assignments, orders: &[Order]) {
     let mut marks = Marks::default();
+    let relevant = &leading_to_restarts(draft);
     for rsc in draft.status.resources.all_primitives() {
         for probe in draft.actions.with_task(rsc, Task::Monitor) {
             for link in draft.links.after(probe).to_vec().into_iter().rev() {
                 marks.current += 1;
                 hold_inactive_instances(draft, probe, draft.links[link]);
                 let start = draft.links[link].then;
-                Search { draft, assignments, probe, probed: rsc }.order_before_restarts(start, &mut marks);
+                Search { draft, assignments, relevant, probe, probed: rsc }.order_before_restarts(start, &mut marks);
             }
         }
     }
@@ -66,10 +68,42 @@ fn hold_inactive_instances(draft: &mut Draft, probe: ActionId, link: Link) {
     starts.into_iter().for_each(|start| draft.link(probe, start, OrderFlags::OPTIONAL | OrderFlags::NEEDS_FIRST));
 }
 
+/// Returns the real stops or demotions that undo an action, if that starts or promotes a primitive.
+fn undoing(draft: &Draft, action: ActionId) -> Vec<ActionId> {
+    let Action { rsc, task, .. } = &draft[action];
+    let rsc = rsc.filter(|rsc| draft.status[*rsc].is_primitive() && matches!(task, Task::Start | Task::Promote));
+    let Some(rsc) = rsc else { return Vec::new() };
+    let opposites = task.opposite().map(|task| draft.actions.with_task(rsc, task)).unwrap_or_default();
+    opposites.into_iter().filter(|opposite| !draft[*opposite].is(ActionFlags::PSEUDO)).collect()
+}
+
+/// Returns the actions from which any [`Search`] may reach a restart. At a cold start there are none, and each probe would
+/// otherwise follow its whole chain of orders.
+fn leading_to_restarts(draft: &Draft) -> FxHashSet<ActionId> {
+    let mut left: Vec<ActionId> =
+        draft.actions.newest_first().filter(|action| !undoing(draft, *action).is_empty()).collect();
+    let mut found = FxHashSet::default();
+    while let Some(action) = left.pop() {
+        if found.insert(action) {
+            let links = draft.links.before(action).iter().map(|link| draft.links[*link]);
+            left.extend(links.filter(|link| may_have_consequence(draft, link)).map(|link| link.first));
+        }
+    }
+    found
+}
+
+/// Returns whether [`Search::add_consequences`] may follow a link for any probe.
+fn may_have_consequence(draft: &Draft, link: &Link) -> bool {
+    let is_of_collective = draft[link.first].rsc.is_some_and(|rsc| !draft.status[rsc].is_primitive());
+    is_of_collective || link.original.contains(OrderFlags::IMPLIES_THEN)
+}
+
 /// The search for the resources that restart if a probed one starts.
 struct Search<'a> {
     draft: &'a mut Draft,
     assignments: &'a Assignments,
+    /// The actions that are worth a visit.
+    relevant: &'a FxHashSet<ActionId>,
     probe: ActionId,
     probed: RscId,
 }
@@ -79,7 +113,7 @@ impl Search<'_> {
     fn order_before_restarts(&mut self, start: ActionId, marks: &mut Marks) {
         let mut left = vec![start];
         while let Some(action) = left.pop() {
-            if !marks.visit(action) {
+            if !self.relevant.contains(&action) || !marks.visit(action) {
                 continue;
             }
             if !self.draft.status.count_steps(self.probed, 10 + 2 * self.draft.links.after(action).len()) {
@@ -92,13 +126,11 @@ impl Search<'_> {
 
     /// Orders the probe before the real stops or demotions of another primitive that starts or is promoted.
     fn order_before_opposite(&mut self, action: ActionId) {
-        let Action { rsc, task, .. } = &self.draft[action];
-        let rsc = rsc.filter(|rsc| self.draft.status[*rsc].is_primitive() && *rsc != self.probed);
-        let Some(rsc) = rsc.filter(|_| matches!(task, Task::Start | Task::Promote)) else { return };
-        for opposite in task.opposite().map(|task| self.draft.actions.with_task(rsc, task)).unwrap_or_default() {
-            if !self.draft[opposite].is(ActionFlags::PSEUDO) {
-                self.draft.link(self.probe, opposite, OrderFlags::OPTIONAL);
-            }
+        if self.draft[action].rsc == Some(self.probed) {
+            return;
+        }
+        for opposite in undoing(self.draft, action) {
+            self.draft.link(self.probe, opposite, OrderFlags::OPTIONAL);
         }
     }
 
