@@ -1,6 +1,9 @@
 //! The state that all clients share, and the handling of their requests.
 
-use crate::inputs::{ERRORS, Inputs, OTHERS, Unsaved, WARNINGS};
+use crate::{
+    inputs::{ERRORS, Inputs, OTHERS, WARNINGS},
+    saver::{Job, Saver},
+};
 use core_cib::schema::{Acceptance, Schemas};
 use core_ipc::ClientId;
 use core_messages::scheduler::{ACK, ACK_INVALID, NACK, Request, reply};
@@ -17,7 +20,7 @@ use sys_pacemaker_daemon::{Connections, Delivery, Environment, Logger, Service};
 use sys_xml::Folder;
 
 /// The reference's function that plans transitions.
-const PLAN: &str = "handle_pecalc_request";
+pub(crate) const PLAN: &str = "handle_pecalc_request";
 
 /// The scheduler's daemon.
 pub(crate) struct Daemon {
@@ -34,7 +37,7 @@ pub(crate) struct Daemon {
 }
 
 impl Daemon {
-    pub(crate) fn new(environment: Environment, logger: Rc<Logger>) -> Daemon {
+    pub(crate) fn new(environment: Environment, logger: Rc<Logger>, saver: Saver) -> Daemon {
         let release = sys_pacemaker_daemon::release();
         let schemas = Folder::of_host(|reason| logger.log(Level::Error, "crm_schema_init", &reason));
         Daemon {
@@ -42,15 +45,15 @@ impl Daemon {
             logger,
             schemas,
             release,
-            inputs: RefCell::new(Inputs::new(paths::SCHEDULER_INPUTS.into())),
+            inputs: RefCell::new(Inputs::new(paths::SCHEDULER_INPUTS.into(), saver)),
             next_transition: Cell::new(first_transition(release)),
             longest_message: Cell::new(0),
             reported: RefCell::default(),
         }
     }
 
-    /// Plans the transition for a CIB, and sends it. Saves the CIB last, because its compression takes longer than the plan.
-    fn reply_with_transition(&self, to: ClientId, request: &Document, cib: Document) {
+    /// Plans the transition for a CIB, sends it, and has the CIB saved. `length` is that of the request, in bytes.
+    fn reply_with_transition(&self, to: ClientId, request: &Document, cib: Document, length: usize) {
         let outcome = self.plan(&cib);
         let (series, level, remark) = match (outcome.has_errors, outcome.has_warnings) {
             (true, _) => (ERRORS, Level::Error, " (with errors)"),
@@ -61,14 +64,15 @@ impl Daemon {
         let time = sys_pacemaker_daemon::time_of_day().as_secs();
         let mut inputs = self.inputs.borrow_mut();
         let slot = inputs.reserve(&cib, series, limit);
-        let place = inputs.last_file().map_or_else(String::new, |file| format!(", saving inputs in {file}"));
+        let file = slot.as_ref().and_then(|slot| slot.file.to_str());
+        let place = file.map_or_else(String::new, |file| format!(", saving inputs in {file}"));
         let text = format!("Calculated transition {}{remark}{place}", outcome.number);
         self.log(level, "pcmk__log_transition_summary", &text);
         let mut reply = reply(request, &outcome.graph, self.release);
         let has_flags = !self.release.has(Change::RepliesWithoutProblems);
         let flag = |flag| has_flags.then_some(if flag { "1" } else { "0" });
         for (name, value) in [
-            ("crm-tgraph-in", inputs.last_file()),
+            ("crm-tgraph-in", file),
             ("graph-errors", flag(outcome.has_errors)),
             ("graph-warnings", flag(outcome.has_warnings)),
             ("config-errors", flag(outcome.has_config_errors)),
@@ -79,16 +83,15 @@ impl Daemon {
             }
         }
         self.send(to, Delivery::Event, &reply, Escapes::of_cib(&cib));
-        match slot.map(|slot| inputs.save(slot, cib, time)) {
-            Ok(Ok(())) => {}
-            Err(Unsaved::Unchanged) => {
-                self.log(Level::Info, PLAN, "Input has not changed since last time, not saving to disk");
-            }
-            Err(Unsaved::Disabled) => {
-                self.log(Level::Debug, PLAN, "Not saving input to disk (disabled by configuration)");
-            }
-            Ok(Err(error)) => self.log(Level::Error, PLAN, &format!("Could not save the input: {error}")),
+        match slot {
+            Some(slot) => inputs.save(Job { slot, cib, length, time }),
+            None => self.log(Level::Debug, PLAN, "Not saving input to disk (disabled by configuration)"),
         }
+    }
+
+    /// Blocks until the inputs of all plans are saved.
+    pub(crate) fn flush_inputs(&self) {
+        self.inputs.borrow_mut().flush();
     }
 
     /// Plans the transition for a CIB, after upgrading its schema if necessary, and logs the scheduler's messages. A
@@ -190,7 +193,7 @@ impl Service for Daemon {
         }
         match (message, request) {
             (Ok(message), Ok(Request::Plan(cib))) => {
-                self.reply_with_transition(from, message, message.extract(cib));
+                self.reply_with_transition(from, message, message.extract(cib), received.size);
             }
             (_, Ok(Request::Hello | Request::Plan(_))) => {}
             (_, Ok(Request::Reply)) => self.log(Level::Info, "pe_ipc_dispatch", "Ignoring IPC reply"),

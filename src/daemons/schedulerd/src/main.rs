@@ -7,11 +7,13 @@
 mod arguments;
 mod daemon;
 mod inputs;
+mod saver;
 
 use core_messages::scheduler;
 use core_types::{Level, paths};
 use daemon::Daemon;
 use nix::sys::signal::Signal::SIGTERM;
+use saver::Saver;
 use std::{process::ExitCode, rc::Rc};
 use sys_pacemaker_daemon::{Environment, Logger, SignalListener, exit};
 
@@ -45,8 +47,23 @@ async fn serve(environment: Environment, logger: &Rc<Logger>) -> Result<u8, u8> 
         logger.fatal("Failed to create pacemaker-schedulerd server: exiting and inhibiting respawn")
     })?;
     let mut terminate = SignalListener::new(SIGTERM, logger)?;
-    sys_pacemaker_daemon::serve(&Rc::new(Daemon::new(environment, logger.clone())), sockets);
+    let (report, mut reports) = tokio::sync::mpsc::unbounded_channel();
+    let saver = Saver::start(move |line| drop(report.send(line)))
+        .map_err(|error| logger.fatal(&format!("Could not start the thread that saves inputs: {error}")))?;
+    let daemon = Rc::new(Daemon::new(environment, logger.clone(), saver));
+    sys_pacemaker_daemon::serve(&daemon, sockets);
     log(Level::Notice, "Pacemaker scheduler successfully started and accepting connections");
-    terminate.wait().await;
+
+    loop {
+        tokio::select! {
+            Some(line) = reports.recv() => logger.log_all(&[line]),
+            () = terminate.wait() => break,
+        }
+    }
+
+    daemon.flush_inputs();
+    while let Ok(line) = reports.try_recv() {
+        logger.log_all(&[line]);
+    }
     Ok(exit::OK)
 }

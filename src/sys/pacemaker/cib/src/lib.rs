@@ -12,7 +12,7 @@ mod write;
 
 pub use clock::{local, now, to_date_time};
 pub use file::{CibFile, Outcome, SaveError};
-pub use plain::{FileError, read_content, read_plain, write_content, write_plain};
+pub use plain::{FileError, read_content, read_plain, write_content, write_plain, write_quickly};
 pub use shadow::{selected_file, selected_shadow, shadow_file, temporary_folder};
 pub use write::{Failed, FileStamps, Owner, write};
 
