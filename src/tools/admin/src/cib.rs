@@ -158,11 +158,14 @@ fn open_file(path: &Path, release: Release) -> Result<Cib, RequestError> {
         _ => refuse(CibError::Schema, error.to_string()),
     })?;
     let schemas = schemas(release);
-    let file = CibFile::new(path, document);
+    let mut file = CibFile::new(path, document);
     if file.cib().lacks_schema(release) {
         return Err(refuse(CibError::Schema, "the element cib needs the attribute validate-with".to_owned()));
     }
-    if Origin::default().validate(file.cib().document(), &schemas).is_ok() {
+    let is_valid = file.validate(&schemas);
+    // The reasons for a refusal are collected below, with their line numbers.
+    schemas.take_messages();
+    if is_valid {
         return Ok(Cib::File(Box::new(file), Box::new(schemas)));
     }
     // a pipe cannot be read again

@@ -37,6 +37,9 @@ pub use core_messages::cib::{CallOptions, CibError, Operation};
 use core_types::Release;
 use core_xml::{Document, Element, compare_versions};
 
+/// Number of nodes in a configuration from which it is quicker to analyse the schema and validate only a change.
+const LARGE_CONFIGURATION: usize = 1500;
+
 /// A CIB.
 #[derive(Clone, Debug)]
 pub struct Cib {
@@ -127,6 +130,19 @@ impl Cib {
     pub fn lacks_schema(&self, release: Release) -> bool {
         release.has(core_types::Change::SchemaIsRequired)
             && self.document.attribute(self.document.root(), "validate-with").is_none()
+    }
+
+    /// Returns whether the CIB matches the schema that it names. If it does and is large, the next change is validated
+    /// without the parts that it cannot affect.
+    pub fn validate(&mut self, schemas: &dyn Schemas) -> bool {
+        let (document, root) = (&self.document, self.document.root());
+        let is_valid = schemas.is_valid(document);
+        let configuration = document.child(root, Some("configuration"));
+        let is_large = configuration.is_some_and(|top| document.walk(top).nodes().nth(LARGE_CONFIGURATION).is_some());
+        if is_valid && is_large {
+            self.valid_schema = document.attribute(root, "validate-with").map(str::to_owned);
+        }
+        is_valid
     }
 
     /// Converts the CIB into its document.

@@ -65,10 +65,15 @@ impl CibFile {
         Ok(document)
     }
 
-    /// Takes what [`CibFile::read`] has returned, once the caller has validated it.
+    /// Takes what [`CibFile::read`] has returned, which the caller must validate.
     #[must_use]
     pub fn new(path: &Path, document: Document) -> CibFile {
         CibFile { path: path.to_owned(), cib: Cib::with_any_root(document), is_changed: false }
+    }
+
+    /// Returns whether the CIB matches its schema. See [`Cib::validate`].
+    pub fn validate(&mut self, schemas: &dyn Schemas) -> bool {
+        self.cib.validate(schemas)
     }
 
     /// Returns the file's path.

@@ -8,7 +8,10 @@ use crate::schema::{
     values::Values,
 };
 use core_xml::{Attribute, ChildSelection, Document, Element, Excerpt};
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::{
+    collections::{BTreeMap, BTreeSet, HashSet},
+    sync::OnceLock,
+};
 
 /// Maximum depth of references between patterns.
 const DEPTH_MAX: usize = 16;
@@ -29,8 +32,10 @@ pub(crate) struct Parts {
     ids: BTreeSet<String>,
     /// Attributes that refer to the value of such an attribute.
     references: BTreeSet<String>,
-    /// Rules for the values of attributes.
-    values: Values,
+    /// The schema's name.
+    schema: String,
+    /// Rules for the values of attributes. They are read for the first change, so that a query does not wait for them.
+    values: OnceLock<Values>,
 }
 
 impl Parts {
@@ -63,15 +68,22 @@ impl Parts {
         }
         // otherwise, changes of the status, which are never validated, would have to be
         let is_status_free = selections.get("cib/status") == Some(&ChildSelection::Nothing);
-        is_status_free.then(|| Parts { selections, ids, references, values: Values::of(schema, source) })
+        is_status_free.then(|| Parts {
+            selections,
+            ids,
+            references,
+            schema: schema.to_owned(),
+            values: OnceLock::new(),
+        })
     }
 
     /// Returns whether only the status changed, and values that are always valid. The CIB is then still valid without
-    /// validation.
-    pub(crate) fn only_allowed_values_changed(&self, cib: &Document) -> bool {
+    /// validation. `source` is as for [`Parts::of`].
+    pub(crate) fn only_allowed_values_changed(&self, cib: &Document, source: &dyn Fn(&str) -> Option<String>) -> bool {
+        let values = || self.values.get_or_init(|| Values::of(&self.schema, source));
         let changed = cib.changed_values(cib.child(cib.root(), Some("status")));
         changed.is_some_and(|changed| {
-            changed.into_iter().all(|(node, attribute)| self.values.is_always_valid(cib, node, attribute))
+            changed.into_iter().all(|(node, attribute)| values().is_always_valid(cib, node, attribute))
         })
     }
 
@@ -398,9 +410,9 @@ mod tests {
             cib.track();
             cib.set_attribute(root, "epoch", "2");
             cib.set_attribute(pair, "value", "b");
-            assert!(parts.only_allowed_values_changed(&cib), "{schema}");
+            assert!(parts.only_allowed_values_changed(&cib, &source), "{schema}");
             cib.set_attribute(pair, "id", "new");
-            assert!(!parts.only_allowed_values_changed(&cib), "{schema}");
+            assert!(!parts.only_allowed_values_changed(&cib, &source), "{schema}");
         }
     }
 }

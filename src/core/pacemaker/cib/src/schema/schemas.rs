@@ -13,7 +13,7 @@ use std::{
     sync::Arc,
 };
 
-/// Number of nodes in status sections that take as long to validate as it takes to find out what the schema allows there.
+/// Number of attributes in status sections that take as long to validate as it takes to find out what the schema allows there.
 const STATUS_MIN: usize = 5000;
 
 /// A catalogue of schemas with the engine that applies them.
@@ -25,7 +25,7 @@ pub struct Schemas<E> {
     lines: RefCell<Vec<Line>>,
     /// Independent parts by schema, if known.
     parts: RefCell<BTreeMap<String, Option<Arc<Parts>>>>,
-    /// How many more nodes of status sections are validated before they are skipped.
+    /// How many more attributes of status sections are validated before they are skipped.
     status_budget: Cell<usize>,
     pub(crate) remembered: RefCell<Option<Remembered>>,
 }
@@ -108,14 +108,14 @@ impl<E: Engine> Schemas<E> {
     }
 
     /// Returns a copy of a CIB without the content of its status section, if the schema allows anything there. Returns `None`
-    /// until the sections so far had [`STATUS_MIN`] nodes.
+    /// until the sections so far had [`STATUS_MIN`] attributes.
     fn without_status(&self, document: &Document) -> Option<Document> {
         let root = document.root();
         let status = document.child(root, Some("status"))?;
         document.first_child(status)?;
 
         let budget = self.status_budget.get();
-        let left = budget - document.walk(status).nodes().take(budget).count();
+        let left = budget - document.attributes_within(status).take(budget).count();
         self.status_budget.set(left);
         if left > 0 {
             return None;
@@ -138,7 +138,7 @@ impl<E: Engine> Schemas<E> {
         let place = self.catalogue.index_of(document.attribute(document.root(), "validate-with"))?;
         let name = self.catalogue.name(Some(place));
         let parts = self.parts(name)?;
-        let valid = parts.only_allowed_values_changed(document)
+        let valid = parts.only_allowed_values_changed(document, &|file| self.engine.source(name, file))
             || self.engine.validate(Subject::Tree(&parts.excerpt(document)?), name).valid;
         if valid {
             self.warn_if_deprecated(name);
