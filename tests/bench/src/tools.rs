@@ -23,24 +23,30 @@ use xtask::{
 
 const SMALL: Shape = Shape { kind: Kind::Primitives, resources: 10, nodes: 3, situation: Situation::Settled };
 const LARGE: Shape = Shape { resources: 1000, nodes: 16, ..SMALL };
+/// Its CIB has 1.4 MB.
+const MEDIUM: Shape = Shape { resources: 650, ..SMALL };
 
 /// Numbers of calls of a command that takes milliseconds, and of one that takes seconds. The table has the medians.
 const MANY: usize = 101;
 const FEW: usize = 5;
 
-const OF_AGENTS: [&str; 7] = [
+const OF_AGENTS: [&str; 8] = [
     "crm_attribute -N n1 -l reboot -n a -v 1",
     "crm_attribute -N n1 -l reboot -n a -Gq",
+    "crm_attribute -p r -N n1 -v 1",
     "attrd_updater -n a -U 1",
     "crm_node -n",
     "crm_master -r r -N n1 -l reboot -v 1",
     "crm_standby -G",
     "crm_failcount -G -r r",
 ];
-const ON_NODE: [&str; 3] = ["crm_mon -1", "crm_resource -W -r r", "cibadmin -Q"];
+const ON_NODE: [&str; 4] = ["crm_mon -1", "crm_resource -W -r r", "cibadmin -Q", "stonith_admin -I"];
 const WAITING: [&str; 2] = ["crm_resource --wait", "crm_resource --restart -r r"];
 const ON_FILE: [&str; 5] =
     ["crm_mon -1", "crm_mon --output-as=xml", "crm_resource -W -r rsc1", "crm_verify -L", "cibadmin -Q"];
+/// The calls of `pcs -f`. `new.xml` has a configuration with one more resource.
+const OF_PCS: [&str; 3] =
+    ["cibadmin -l -Q", "cibadmin -R -o configuration -x new.xml", "crm_attribute -t nodes -N node1 -n a -v 1"];
 const ON_MANAGER: [&str; 3] = ["crm_resource -W -r rsc1", "crm_resource -r rsc1 --meta -g priority", "cibadmin -Q"];
 
 /// Prints the costs of cluster-status (`$0`): for a check, and for open pages while the configuration changes.
@@ -105,7 +111,7 @@ impl Comparison<'_> {
     fn on_file(&mut self, file: &Path, cluster: Shape, calls: usize) -> Result<()> {
         // a CIB manager takes only a CIB that is newer than its own
         let cib = cluster.cib(Release::default()).replacen(r#"admin_epoch="0""#, r#"admin_epoch="1000""#, 1);
-        fs::write(file, cib).map_err(|error| format!("{}: {error}", file.display()))?;
+        write(file, &cib)?;
         let start = |program: &Path| {
             let mut command = Command::new(program);
             command.env("CIB_file", file);
@@ -118,6 +124,23 @@ impl Comparison<'_> {
             self.table.add(side, figures.into_iter().map(|figure| figure.prefixed(&place)));
         }
         self.add(&place, &ON_FILE[..1], Cost::Memory, FEW, start)
+    }
+
+    /// Measures the calls of pcs, each on an unchanged file in `directory`.
+    fn as_pcs(&mut self, directory: &Path) -> Result<()> {
+        let cib = MEDIUM.cib(Release::default());
+        let section = cib.find("<configuration>").zip(cib.find("<status>")).map(|(start, end)| &cib[start..end]);
+        let added = r#"<primitive id="new" class="ocf" provider="pacemaker" type="Dummy"/></resources>"#;
+        write(&directory.join("new.xml"), &section.ok_or("no configuration")?.replace("</resources>", added))?;
+
+        let file = directory.join("pcs.xml");
+        let start = |program: &Path| {
+            write(&file, &cib).expect("new.xml was written to the same directory");
+            let mut command = Command::new(program);
+            command.env("CIB_file", &file).current_dir(directory);
+            command
+        };
+        self.add(&format!("file, {} resources", MEDIUM.resources), &OF_PCS, Cost::Processor, MANY, start)
     }
 
     /// Returns the command that makes sbd's calls. Fails if one of pacemaker's libraries would come from the other side.
@@ -155,12 +178,17 @@ impl Comparison<'_> {
     }
 }
 
+fn write(file: &Path, text: &str) -> Result<()> {
+    fs::write(file, text).map_err(|error| format!("{}: {error}", file.display()))
+}
+
 pub(super) fn measure(stage: &Stage) -> Result<Table> {
     let table = Table::new(format!("medians of {MANY} short or {FEW} long calls"), "", MEDIAN);
     let mut comparison = Comparison { stage, meter: compile_program("cost")?, sbd: compile_program("sbd")?, table };
     let file = layout::target()?.join("bench-tools.xml");
     comparison.on_node()?;
     comparison.on_file(&file, SMALL, MANY)?;
+    comparison.as_pcs(&layout::target()?.join("bench"))?;
     comparison.on_file(&file, LARGE, FEW)?;
     comparison.on_manager(&file)?;
     Ok(comparison.table)

@@ -29,6 +29,10 @@ pub(crate) enum Kind {
     Clones,
     /// Layers of two primitives. Each is colocated with both of the layer before.
     Layers,
+    /// One group of primitives.
+    Group,
+    /// Primitives of which each must run with the one before it, and start after it.
+    Chain,
 }
 
 /// A generated cluster.
@@ -47,7 +51,11 @@ impl Shape {
         let mut writer = Writer { cluster: *self, resources: String::new(), constraints: String::new() };
         let mut places = vec![0];
         for index in 0..self.resources {
-            let follows = self.kind == Kind::Primitives && index % 10 == 9;
+            let follows = match self.kind {
+                Kind::Primitives => index % 10 == 9,
+                Kind::Group | Kind::Chain => index > 0,
+                Kind::Clones | Kind::Layers => false,
+            };
             places.push(if follows {
                 places[index]
             } else {
@@ -55,18 +63,22 @@ impl Shape {
             });
             writer.add_resource(index);
             match self.kind {
-                Kind::Primitives if follows => writer.add_colocation_and_order(index, index - 1),
+                Kind::Primitives if follows => writer.add_colocation_and_order(index, index - 1, "100"),
+                Kind::Chain if follows => writer.add_colocation_and_order(index, index - 1, "INFINITY"),
                 Kind::Primitives => writer.add_location(index, places[index + 1], random.below(100)),
                 Kind::Layers if index > 1 => {
-                    (index / 2 * 2 - 2..index / 2 * 2).for_each(|other| writer.add_colocation(index, other));
+                    (index / 2 * 2 - 2..index / 2 * 2).for_each(|other| writer.add_colocation(index, other, "100"));
                 }
-                Kind::Layers | Kind::Clones => {}
+                Kind::Layers | Kind::Clones | Kind::Group | Kind::Chain => {}
             }
         }
         let nodes: String =
             (0..self.nodes).map(|node| format!("<node id=\"{node}\" uname=\"node{node}\"/>\n")).collect();
         let states: String = (0..self.nodes).map(|node| self.node_state_xml(node, &places)).collect();
-        let Writer { resources, constraints, .. } = writer;
+        let Writer { mut resources, constraints, .. } = writer;
+        if self.kind == Kind::Group {
+            resources = format!("<group id=\"group\">\n{resources}</group>\n");
+        }
         let (feature_set, schema) = (release.feature_set(), release.schema());
         format!(
             "<cib crm_feature_set=\"{feature_set}\" validate-with=\"{schema}\" epoch=\"1\" num_updates=\"0\" admin_epoch=\"0\" \
@@ -146,7 +158,7 @@ impl Writer {
         );
         self.resources += &match self.cluster.kind {
             Kind::Clones => format!("<clone id=\"clone{index}\">\n{primitive}</clone>\n"),
-            Kind::Primitives | Kind::Layers => primitive,
+            Kind::Primitives | Kind::Layers | Kind::Group | Kind::Chain => primitive,
         };
     }
 
@@ -159,18 +171,18 @@ impl Writer {
         );
     }
 
-    /// Adds a constraint that places resource `index` with resource `other`, with score 100.
-    fn add_colocation(&mut self, index: usize, other: usize) {
+    /// Adds a constraint that places resource `index` with resource `other`.
+    fn add_colocation(&mut self, index: usize, other: usize, score: &str) {
         // Writing to a string can't fail.
         let _ignored = writeln!(
             self.constraints,
-            "<rsc_colocation id=\"with{index}-{other}\" rsc=\"rsc{index}\" with-rsc=\"rsc{other}\" score=\"100\"/>"
+            "<rsc_colocation id=\"with{index}-{other}\" rsc=\"rsc{index}\" with-rsc=\"rsc{other}\" score=\"{score}\"/>"
         );
     }
 
     /// Adds constraints that place resource `index` with resource `other` and start it after that one.
-    fn add_colocation_and_order(&mut self, index: usize, other: usize) {
-        self.add_colocation(index, other);
+    fn add_colocation_and_order(&mut self, index: usize, other: usize, score: &str) {
+        self.add_colocation(index, other, score);
         // Writing to a string can't fail.
         let _ignored =
             writeln!(self.constraints, "<rsc_order id=\"after{index}\" first=\"rsc{other}\" then=\"rsc{index}\"/>");

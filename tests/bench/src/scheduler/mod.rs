@@ -24,7 +24,7 @@ const fn cluster(kind: Kind, resources: usize, nodes: usize, situation: Situatio
 }
 
 /// What is measured. The sizes of the first two pairs show how the cost grows.
-const CASES: [(&str, Shape); 9] = [
+const CASES: [(&str, Shape); 11] = [
     ("32 nodes, cold start", cluster(Kind::Primitives, 200, 32, Situation::Cold)),
     ("32 nodes, settled", cluster(Kind::Primitives, 200, 32, Situation::Settled)),
     ("32 nodes, settled", cluster(Kind::Primitives, 2000, 32, Situation::Settled)),
@@ -34,12 +34,16 @@ const CASES: [(&str, Shape); 9] = [
     ("3 nodes, settled", cluster(Kind::Primitives, 10, 3, Situation::Settled)),
     ("3 nodes, one lost", cluster(Kind::Primitives, 10, 3, Situation::LostNode)),
     ("3 nodes, 16 layers of colocations", cluster(Kind::Layers, 32, 3, Situation::Cold)),
+    ("3 nodes, one group, settled", cluster(Kind::Group, 2000, 3, Situation::Settled)),
+    ("3 nodes, one chain, settled", cluster(Kind::Chain, 2000, 3, Situation::Settled)),
 ];
 
 /// Cases for which the reference needs minutes. They are only measured on request, once.
-const SLOW_CASES: [(&str, Shape); 2] = [
+const SLOW_CASES: [(&str, Shape); 4] = [
     ("3 nodes, 24 layers of colocations", cluster(Kind::Layers, 48, 3, Situation::Cold)),
     ("32 nodes, cold start", cluster(Kind::Primitives, 2000, 32, Situation::Cold)),
+    ("3 nodes, one group, cold start", cluster(Kind::Group, 2000, 3, Situation::Cold)),
+    ("3 nodes, one chain, cold start", cluster(Kind::Chain, 2000, 3, Situation::Cold)),
 ];
 
 /// Returns the release to compare with, and the command lines of its program and of Systole's. That is Debian 13's if `figure` is
