@@ -2,7 +2,7 @@
 
 use crate::{
     inputs::{ERRORS, Inputs, OTHERS, WARNINGS},
-    saver::{Job, Saver},
+    saver::{Job, PLAN, Saver},
 };
 use core_cib::schema::{Acceptance, Schemas};
 use core_ipc::ClientId;
@@ -18,9 +18,6 @@ use std::{
 };
 use sys_pacemaker_daemon::{Connections, Delivery, Environment, Logger, Service};
 use sys_xml::Folder;
-
-/// The reference's function that plans transitions.
-pub(crate) const PLAN: &str = "handle_pecalc_request";
 
 /// The scheduler's daemon.
 pub(crate) struct Daemon {

@@ -1,6 +1,6 @@
 //! The files in which the scheduler's inputs are saved, so that users can see later why the cluster did something.
 
-use crate::saver::{Job, Saver};
+use crate::saver::{Job, Saver, Slot};
 use core_cib_model::options;
 use core_types::Release;
 use core_xml::{Document, cib_digest};
@@ -18,17 +18,6 @@ pub(crate) struct Series {
 pub(crate) const ERRORS: Series = Series { name: "pe-error", option: "pe-error-series-max" };
 pub(crate) const WARNINGS: Series = Series { name: "pe-warn", option: "pe-warn-series-max" };
 pub(crate) const OTHERS: Series = Series { name: "pe-input", option: "pe-input-series-max" };
-
-/// The file that an input is to be written to, and the number of the one after it.
-#[derive(Clone, Debug)]
-pub(crate) struct Slot {
-    pub(crate) file: PathBuf,
-    /// The file of the series that gets the number `next`.
-    pub(crate) counter: PathBuf,
-    pub(crate) next: u32,
-    /// Whether the input is the same as last time. It is then written only if that has failed.
-    pub(crate) is_repeat: bool,
-}
 
 /// The saved inputs.
 pub(crate) struct Inputs {

@@ -2,16 +2,29 @@
 //!
 //! Inputs are written in the order of their plans, and none is dropped. `inputs` chooses their files.
 
-use crate::{daemon::PLAN, inputs::Slot};
 use core_types::{Level, LogLine};
 use core_xml::Document;
-use std::{collections::VecDeque, fs, io, sync::mpsc, thread};
+use std::{collections::VecDeque, fs, io, path::PathBuf, sync::mpsc, thread};
+
+/// The reference's function that plans transitions and saves their inputs.
+pub(crate) const PLAN: &str = "handle_pecalc_request";
 
 /// Maximum length of the inputs that are not written yet, in bytes of XML. Beyond it, the daemon waits for the disk.
 pub(crate) const BACKLOG_MAX: usize = 32 << 20;
 
 /// Length that a shorter input counts as. It limits the number of files that delay the daemon's exit.
 const LENGTH_MIN: usize = 64 << 10;
+
+/// The file that an input is to be written to, and the number of the one after it.
+#[derive(Clone, Debug)]
+pub(crate) struct Slot {
+    pub(crate) file: PathBuf,
+    /// The file of the series that gets the number `next`.
+    pub(crate) counter: PathBuf,
+    pub(crate) next: u32,
+    /// Whether the input is the same as last time. It is then written only if that has failed.
+    pub(crate) is_repeat: bool,
+}
 
 /// An input that is to be saved.
 pub(crate) struct Job {
