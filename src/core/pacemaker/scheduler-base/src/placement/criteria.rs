@@ -73,13 +73,13 @@ pub fn apply_criteria_with_observer(
 /// cluster, the resource must already be allowed there.
 ///
 /// A resource that has half migrated sticks to its target, even without stickiness. Any other node means a restart, which is
-/// too high a price for a more even load.
+/// too high a price for a more even load. A connection needs no score for that: as with upstream, its target wins a tie.
 fn add_stickiness(status: &mut Status, rsc: RscId) {
     let resource = &status[rsc];
     let (node, stickiness) = match (&resource.running_on[..], resource.partial_migration) {
         ([node], _) => (*node, resource.stickiness),
         (_, Some((_, target))) if status.has_safeguard(Departure::InterruptedMigrationsEndCleanly) => {
-            (target, resource.stickiness.max(1))
+            (target, resource.stickiness.max(i32::from(!resource.is_connection)))
         }
         _ => return,
     };
