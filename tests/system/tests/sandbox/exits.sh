@@ -25,7 +25,7 @@ systole-sandbox wait
 recovers 30
 recovers 30
 # Without the time of the exit, the answer would be a range of up to an hour.
-cluster-status --journal /run/journal why service | grep -E 'was down for [0-9.]+ s( to [0-9](\.[0-9])? s,| from)'
+cluster-status why service --journal /run/journal | grep -E 'was down for [0-9.]+ s( to [0-9](\.[0-9])? s,| from)'
 
 pkill -KILL -f pacemaker-execd
 until grep -q 'Respawning.*execd\|execd.*[Rr]espawn' /var/log/pacemaker/pacemaker.log; do sleep 0.1; done
