@@ -95,7 +95,7 @@ pub(super) fn measure(stack: &str, stage: &Stage) -> Result<Table> {
     let mut table = Table::new(method, "resource", MEDIAN);
 
     for size in sizes {
-        // Upstream needs hours for the larger cluster.
+        // Upstream's CIB manager is too slow for the larger cluster, so that only runs on request.
         for &side in sides.iter().filter(|side| **side == Side::Systole || size <= SIZES[0] || !stack.is_empty()) {
             println!("{size} resources: {}", side.choose("upstream", "Systole"));
             let mut run = Run::start(side, size, &setup, stage)?;
