@@ -70,13 +70,14 @@ order demote-then-vip Mandatory: {CLONE}:demote vip:stop symmetrical=false
     )
 }
 
-/// Writes the settings that differ between hosts. A standby with the address must not replicate from itself.
+/// Writes the settings that differ between hosts. A standby with the address must not replicate from itself. If it loses
+/// the address while it tries, only the timeouts of TCP end that attempt.
 fn write_host_settings(cluster: &Cluster, host: usize) -> Result<(), String> {
     let name = host_name(host);
     let script = format!(
         "cat > /run/database/host.conf <<end
 cluster_name = '{name}'
-primary_conninfo = 'host={ADDRESS} application_name={name} connect_timeout=3'
+primary_conninfo = 'host={ADDRESS} application_name={name} connect_timeout=3 tcp_user_timeout=3000 keepalives_idle=2'
 hba_file = '/run/database/access.conf'
 end
 cat > /run/database/access.conf <<end
