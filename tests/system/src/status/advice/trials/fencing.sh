@@ -29,7 +29,7 @@ on_n2_the_cluster_has_given_up() {
   give_up
   says 'Device power reported .ERROR: the account is read-only' cluster-status
   says 'Device power reported' with_moved_log cluster-status
-  eventually says 'title="[^"]*the account is read-only[^"]*">.\{0,250\}Not ready' page /
+  eventually says 'title="[^"]*the account is read-only[^>]*>.\{0,250\}Not ready' page /
 
   follow 'Repair the fence device. Then, to *, run: ' 'stonith_admin --reboot *' cluster-status
   eventually runs_here db
