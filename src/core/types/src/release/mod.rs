@@ -174,7 +174,7 @@ impl Release {
         format!("{}{OWN_BUILD}{}", self.version, env!("CARGO_PKG_VERSION"))
     }
 
-    /// Returns this release as the DC with this `dc-version` has it. Upstream's lacks our fixes.
+    /// Returns the rules by which a DC with this `dc-version` plans: without our fixes if it is upstream's.
     #[must_use]
     pub fn for_dc(self, dc_version: &str) -> Release {
         if dc_version.contains(OWN_BUILD) { self } else { self.exact() }

@@ -16,6 +16,9 @@ const SETTING: &str = "CRM_meta_monitor_on_exit";
 /// Minimum time between two extra monitors of a resource.
 const PAUSE: Duration = Duration::from_secs(1);
 
+/// Minimum queue time of a monitor that follows an exit. The history shows 0 for all other repetitions.
+const QUEUE_TIME_MIN: Duration = Duration::from_millis(1);
+
 /// The actions that leave a service's processes alone.
 const HARMLESS: [&str; 3] = ["monitor", "notify", "meta-data"];
 
@@ -38,6 +41,13 @@ pub(super) struct ExitWatch {
     /// The earliest time for the next extra monitor.
     next_extra: Duration,
     has_complained: bool,
+}
+
+/// The times of a monitor's run that follows an exit.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ExtraRun {
+    pub(super) exit: Duration,
+    pub(super) begin: Duration,
 }
 
 impl Operation {
@@ -149,8 +159,8 @@ impl Executor {
         self.set_timer(id, Some(monitor.timer.map_or(early, |regular| regular.min(early))));
     }
 
-    /// Notes that a recurring operation runs again. If it follows an exit, the time since then becomes its queue time, which is
-    /// at least 1 ms. Other repetitions have no queue or execution time, so the history tells how long the service was gone.
+    /// Notes that a recurring operation runs again. If it follows an exit, the time since then becomes its queue time, so that
+    /// the history tells how long the service was gone.
     pub(super) fn note_repetition(&mut self, id: OperationId, now: Now) {
         let Some(resource) = self.operations.get(&id).map(|operation| operation.resource.clone()) else { return };
         let is_awaited = self.watching_monitor(&resource).is_some_and(|(monitor, _)| monitor == id);
@@ -159,8 +169,8 @@ impl Executor {
 
         watch.next_extra = now.monotonic + PAUSE;
         if let Some(monitor) = self.operations.get_mut(&id) {
-            monitor.after_exit =
-                Some((exit.min(now.monotonic.saturating_sub(Duration::from_millis(1))), now.monotonic));
+            let exit = exit.min(now.monotonic.saturating_sub(QUEUE_TIME_MIN));
+            monitor.after_exit = Some(ExtraRun { exit, begin: now.monotonic });
         }
     }
 }

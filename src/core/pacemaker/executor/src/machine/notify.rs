@@ -52,7 +52,7 @@ impl Executor {
             resource.record_result(operation);
         }
         let (queued, run) = match operation.after_exit.take() {
-            Some((exit, run)) => (Some(exit), Some(run)),
+            Some(extra) => (Some(extra.exit), Some(extra.begin)),
             None => (operation.queued, operation.run),
         };
         let execution = run.map_or(0, |run| millis(now.monotonic.saturating_sub(run)));

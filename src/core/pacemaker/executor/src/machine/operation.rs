@@ -1,6 +1,7 @@
 //! An operation on a resource, with its state.
 
 use super::OperationId;
+use super::exits::ExtraRun;
 use core_agents::{Class, ExecStatus, Invocation, UnitAction, UnitCall, ocf};
 use core_ipc::ClientId;
 use core_messages::executor::Request;
@@ -95,8 +96,8 @@ pub(super) struct Operation {
     pub(super) pid: Option<u32>,
     pub(super) queued: Option<Duration>,
     pub(super) run: Option<Duration>,
-    /// When its service exited and when this run began, if that exit has caused it.
-    pub(super) after_exit: Option<(Duration, Duration)>,
+    /// Set while a run lasts that an exit of the service has caused.
+    pub(super) after_exit: Option<ExtraRun>,
     /// Seconds since 1970.
     pub(super) run_epoch: i64,
     /// Seconds since 1970.

@@ -79,7 +79,7 @@ fn add_stickiness(status: &mut Status, rsc: RscId) {
     let (node, stickiness) = match (&resource.running_on[..], resource.partial_migration) {
         ([node], _) => (*node, resource.stickiness),
         (_, Some((_, target))) if status.has_safeguard(Departure::InterruptedMigrationsEndCleanly) => {
-            (target, resource.stickiness.max(i32::from(!resource.is_connection)))
+            (target, if resource.is_connection { resource.stickiness } else { resource.stickiness.max(1) })
         }
         _ => return,
     };
