@@ -30,7 +30,7 @@ const MEMBERS: usize = 3;
 const ADDRESS: &str = "10.77.0.100";
 
 /// More pings than with Debian's own daemons that a migration may lose: those of one second, as a busy machine moves the address
-/// more slowly.
+/// more slowly. Beside other tests, that time varies more, so each part with this comparison runs alone.
 const TOLERANCE: u32 = 10;
 
 /// Creates the address on a new cluster.
