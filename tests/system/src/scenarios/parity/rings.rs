@@ -48,8 +48,11 @@ const FAULTS: [(&str, Sickness); 10] = [
 const SEQUELS: [(&str, Sequel); 4] =
     [("reload", Sequel::Reload), ("stop", Sequel::Stop), ("crash", Sequel::Crash), ("slow-disk", Sequel::SlowDisk)];
 
-/// The number of runs on each side where chance decides much: a partial fault in a mixed ring.
-const CHANCY_RUNS: usize = 5;
+/// The number of runs on each side where chance decides much: a partial fault in a mixed ring. Under loss, the outage has a standard
+/// deviation of 5 s. With five runs, upstream would be worse than itself in one comparison of seven.
+const CHANCY_RUNS: usize = 15;
+/// The most runs of a side that follow each other. More rings run at once if necessary.
+const RUNS_IN_A_ROW: usize = 5;
 /// Seconds within which a node that has flapped must be back.
 const FLAP_RECOVERY: f64 = 20.0;
 
@@ -206,9 +209,11 @@ impl RingLab {
         Ok(scenario.values(&recovery.map_err(|reason| format!("{}: {reason}", directory.display()))?))
     }
 
-    /// Runs a scenario, `width` rings at a time, and prints its measurements. The error says what is worse than upstream.
+    /// Runs a scenario, at least `width` rings at a time, and prints its measurements. The error says what is worse than upstream.
     pub(super) fn examine(&self, name: &str, width: usize) -> Result<()> {
-        let runs = (0..Scenario::parse(name)?.runs()).flat_map(|number| [(true, number), (false, number)]);
+        let count = Scenario::parse(name)?.runs();
+        let width = width.max(count.div_ceil(RUNS_IN_A_ROW));
+        let runs = (0..count).flat_map(|number| [(true, number), (false, number)]);
         let mut results = Vec::new();
         let run = |(is_upstream, number)| (is_upstream, self.run(name, is_upstream, number));
         pool::run(runs.collect(), width, run, |result| results.push(result));
