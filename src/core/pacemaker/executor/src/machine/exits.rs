@@ -3,7 +3,7 @@
 //! Only the monitor's timer changes: the agent still judges. A watch begins when an operation has shown that the service runs, and
 //! ends with its one event, with an operation that may end the service on purpose, or with the monitor.
 
-use super::operation::{Operation, State};
+use super::operation::{ExtraRun, Operation, State};
 use super::{Action, Executor, Now, OperationId};
 use core_agents::{ExecStatus, Outcome, ocf};
 use core_cib_model::values::is_true;
@@ -41,13 +41,6 @@ pub(super) struct ExitWatch {
     /// The earliest time for the next extra monitor.
     next_extra: Duration,
     has_complained: bool,
-}
-
-/// The times of a monitor's run that follows an exit.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct ExtraRun {
-    pub(super) exit: Duration,
-    pub(super) begin: Duration,
 }
 
 impl Operation {

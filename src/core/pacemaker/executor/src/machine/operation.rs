@@ -1,7 +1,6 @@
 //! An operation on a resource, with its state.
 
 use super::OperationId;
-use super::exits::ExtraRun;
 use core_agents::{Class, ExecStatus, Invocation, UnitAction, UnitCall, ocf};
 use core_ipc::ClientId;
 use core_messages::executor::Request;
@@ -55,6 +54,13 @@ pub(super) struct Unsettled {
     pub(super) deadline: Duration,
     /// When the monitor's interval ends. Earlier runs are extra ones.
     pub(super) regular_run: Duration,
+}
+
+/// The times of a monitor's run that follows an exit of its service.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ExtraRun {
+    pub(super) exit: Duration,
+    pub(super) begin: Duration,
 }
 
 /// An operation on a resource.
