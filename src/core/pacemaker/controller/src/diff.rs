@@ -18,8 +18,8 @@ const TICKETS: &str = "Ticket attribute change";
 pub(crate) const ATTRIBUTES: &str = "Transient attribute change";
 pub(crate) const REMOTE_UP: &str = "Pacemaker Remote node integrated";
 
-/// The `crm-debug-origin` with which a connection's host records a remote node as up. It tells that record from the DC's
-/// later copy, which has another origin and must not abort a transition again.
+/// The `crm-debug-origin` of the change in which a connection's host records a remote node as up. The DC later writes the same
+/// state with another origin, so only the first change aborts a transition.
 pub(crate) const ARRIVAL_ORIGIN: &str = "remote_node_up";
 
 /// A part of a change.

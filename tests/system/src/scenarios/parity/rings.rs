@@ -51,7 +51,7 @@ const SEQUELS: [(&str, Sequel); 4] =
 /// The number of runs on each side where chance decides much: a partial fault in a mixed ring. Under loss, the outage has a standard
 /// deviation of 5 s. With five runs, upstream would be worse than itself in one comparison of seven.
 const CHANCY_RUNS: usize = 15;
-/// The most runs of a side that follow each other. More rings run at once if necessary.
+/// Limits the duration of a scenario with many runs: enough rings run at once that each side needs only this many batches.
 const RUNS_IN_A_ROW: usize = 5;
 /// Seconds within which a node that has flapped must be back.
 const FLAP_RECOVERY: f64 = 20.0;

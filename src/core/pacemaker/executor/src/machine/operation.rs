@@ -102,7 +102,7 @@ pub(super) struct Operation {
     pub(super) pid: Option<u32>,
     pub(super) queued: Option<Duration>,
     pub(super) run: Option<Duration>,
-    /// Set while a run lasts that an exit of the service has caused.
+    /// Set during the extra run that follows an exit of the service.
     pub(super) after_exit: Option<ExtraRun>,
     /// Seconds since 1970.
     pub(super) run_epoch: i64,
