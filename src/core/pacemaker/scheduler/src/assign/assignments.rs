@@ -182,21 +182,29 @@ impl Assignments {
     ) -> Option<RscId> {
         let resources = &status.resources;
         let only_node = |rsc: RscId| match is_current {
-            true => <[NodeIndex; 1]>::try_from(resources.active_nodes(rsc)).ok().map(|[node]| node),
+            true => resources.only_active_node(rsc),
             false => resources.assigned_node(rsc),
         };
-        let places: Vec<(Option<NodeIndex>, RscId)> = instances(status, outer)
+        let is_fit = |instance: RscId| {
+            (role == Role::Unknown || resources.role(instance, is_current) == role)
+                && !resources.has_flag_inside(instance, RscFlags::BLOCKED)
+        };
+
+        let places: Vec<(NodeIndex, RscId)> = instances(status, outer)
             .into_iter()
-            .filter(|instance| role == Role::Unknown || resources.role(*instance, is_current) == role)
-            .filter(|instance| !resources.has_flag_inside(*instance, RscFlags::BLOCKED))
-            .map(|instance| (only_node(instance), instance))
+            .filter_map(|instance| Some((only_node(instance)?, instance)))
             .collect();
+        // Ranking the nodes costs most, and is useless while no instance has one.
+        if places.is_empty() {
+            return None;
+        }
+
         let nodes =
             only_node(near).map_or_else(|| self.rank_nodes(status, &status[near].allowed, None), |node| vec![node]);
         nodes
             .into_iter()
             .filter_map(place)
-            .find_map(|node| places.iter().find(|(place, _)| *place == Some(node)))
+            .find_map(|node| places.iter().find(|(own, instance)| *own == node && is_fit(*instance)))
             .map(|(_, instance)| *instance)
     }
 }

@@ -180,7 +180,7 @@ impl Resources {
     #[must_use]
     pub fn primitives(&self, rsc: RscId) -> Vec<RscId> {
         let mut found = Vec::new();
-        self.visit_tree(rsc, &mut |rsc| found.extend(self[rsc].children.is_empty().then_some(rsc)));
+        self.visit_primitives(rsc, &mut |primitive| found.push(primitive));
         found
     }
 
@@ -261,10 +261,13 @@ impl Resources {
     /// Returns the node to which a resource is assigned. Returns `None` if it has none, or if its parts have different ones.
     #[must_use]
     pub fn assigned_node(&self, rsc: RscId) -> Option<NodeIndex> {
-        if self[rsc].children.is_empty() {
-            return self[rsc].assigned;
-        }
-        <[NodeIndex; 1]>::try_from(self.assigned_nodes(rsc)).ok().map(|[node]| node)
+        self.only_node(rsc, |primitive| primitive.assigned.as_slice())
+    }
+
+    /// Returns the node on which a resource is active. Returns `None` if it or its parts are active on none, or on several.
+    #[must_use]
+    pub fn only_active_node(&self, rsc: RscId) -> Option<NodeIndex> {
+        self.only_node(rsc, |primitive| &primitive.running_on)
     }
 
     /// Returns the nodes on which a resource or anything inside it is active, or where an operation has not ended.
@@ -281,12 +284,34 @@ impl Resources {
         Nodes: IntoIterator<Item = &'a NodeIndex>,
     {
         let mut found = Vec::new();
-        for node in self.primitives(rsc).into_iter().flat_map(|rsc| nodes_of(&self[rsc])) {
-            if !found.contains(node) {
-                found.push(*node);
+        self.visit_primitives(rsc, &mut |primitive| {
+            for node in nodes_of(&self[primitive]) {
+                if !found.contains(node) {
+                    found.push(*node);
+                }
             }
-        }
+        });
         found
+    }
+
+    /// Returns the node of the primitives in a resource if they have exactly one. Interleaved clones ask this for each pair of
+    /// instances, so it allocates nothing.
+    fn only_node(&self, rsc: RscId, nodes_of: impl Fn(&Resource) -> &[NodeIndex]) -> Option<NodeIndex> {
+        let (mut first, mut has_several) = (None, false);
+        self.visit_primitives(rsc, &mut |primitive| {
+            for node in nodes_of(&self[primitive]) {
+                has_several |= *first.get_or_insert(*node) != *node;
+            }
+        });
+        first.filter(|_| !has_several)
+    }
+
+    fn visit_primitives(&self, rsc: RscId, visit: &mut impl FnMut(RscId)) {
+        self.visit_tree(rsc, &mut |inner| {
+            if self[inner].children.is_empty() {
+                visit(inner);
+            }
+        });
     }
 }
 
