@@ -43,6 +43,8 @@ pub(crate) struct Options {
     pub(crate) locks_at_shutdown: bool,
     /// Whether the scheduler looks for resources whose state is unknown (`enable-startup-probes`).
     pub(crate) has_probes: bool,
+    /// Whether the scheduler has lost nodes fenced (`stonith-enabled`).
+    pub(crate) has_fencing: bool,
     /// `stonith-watchdog-timeout`, unless it is off.
     pub(crate) watchdog_timeout: Option<String>,
     pub(crate) has_cluster_name: bool,
@@ -137,6 +139,7 @@ impl Options {
                 .any(|policy| value("no-quorum-policy").eq_ignore_ascii_case(policy)),
             locks_at_shutdown: is_true(value("shutdown-lock")),
             has_probes: of_scheduler("enable-startup-probes").is_some_and(is_true),
+            has_fencing: of_scheduler("stonith-enabled").is_some_and(is_true),
             watchdog_timeout: watchdog_timeout.map(str::to_owned),
             has_cluster_name: valid.contains_key("cluster-name"),
             safeguards: Safeguards::parse(values.get(Safeguards::PROPERTY).map_or("", String::as_str)),

@@ -4,7 +4,7 @@ use crate::{
     cib::{append, descendants},
     message::Message,
 };
-use core_cib_model::values::NodeName;
+use core_cib_model::values::{NodeName, is_true};
 use core_messages::controller::{TRANSITION_KEY, task};
 use core_xml::Document;
 use std::time::Duration;
@@ -14,6 +14,9 @@ const LIST: &str = "operations_in_flight";
 
 /// Attribute of that element for [`Report::is_used`].
 const IS_USED: &str = "is_used";
+
+/// Attribute of that element for [`Report::has_just_booted`].
+const HAS_JUST_BOOTED: &str = "has_just_booted";
 
 /// Attribute of an operation with the milliseconds until it has a result at the latest.
 const TIME_LEFT: &str = "time_left";
@@ -35,6 +38,8 @@ pub(crate) struct Report {
     pub(crate) operations: Vec<Running>,
     /// Whether the node may have run resources since it booted.
     pub(crate) is_used: bool,
+    /// Whether the node joins for the first time since it booted, so that no DC can have sent it an operation yet.
+    pub(crate) has_just_booted: bool,
 }
 
 impl Report {
@@ -51,8 +56,9 @@ impl Report {
         lists
             .filter_map(|list| {
                 let operations = message.elements(list).filter_map(read).collect();
-                let is_used = message.attribute(list, IS_USED).is_some_and(core_cib_model::values::is_true);
-                Some(Report { node: message.id(list)?.into(), operations, is_used })
+                let [is_used, has_just_booted] =
+                    [IS_USED, HAS_JUST_BOOTED].map(|name| message.attribute(list, name).is_some_and(is_true));
+                Some(Report { node: message.id(list)?.into(), operations, is_used, has_just_booted })
             })
             .collect()
     }
@@ -60,6 +66,7 @@ impl Report {
     /// Appends the report to the root of a document with a message's data.
     pub(crate) fn append_to(&self, data: &mut Document) {
         let list = append(data, data.root(), LIST, &[("id", &self.node), (IS_USED, &self.is_used.to_string())]);
+        data.set_attribute(list, HAS_JUST_BOOTED, &self.has_just_booted.to_string());
         for Running { resource, key, time_left } in &self.operations {
             let time_left = u32::try_from(time_left.as_millis()).unwrap_or(u32::MAX).to_string();
             append(data, list, "operation", &[("id", resource), (TRANSITION_KEY, key), (TIME_LEFT, &time_left)]);

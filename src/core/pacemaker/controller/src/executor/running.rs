@@ -112,7 +112,10 @@ impl Executor {
             let time_left = time_left.unwrap_or(duration(operation.timeout) + context.options.network_delay);
             Some(Running { resource: operation.resource.clone(), key: operation.key.clone()?, time_left })
         });
-        Report { operations: operations.collect(), is_used: self.is_used(&node, context), node: node.into() }
+
+        let is_used = self.is_used(&node, context);
+        let has_just_booted = !is_used && !context.has_joined;
+        Report { operations: operations.collect(), is_used, has_just_booted, node: node.into() }
     }
 
     /// Returns whether a node may have run resources since it booted. A remote node does not say whether it has rebooted.

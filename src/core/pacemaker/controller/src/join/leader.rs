@@ -273,6 +273,12 @@ impl DcJoin {
         let is_leaving = peer.is_leaving();
         context.evidence.merge(evidence);
 
+        // Without fencing, a reboot takes its place. Doubts about the former boot would cut the next transitions short, and the
+        // scheduler would then forget the restarts that it had planned for dependent resources.
+        if !context.options.has_fencing && reports.iter().any(|report| report.has_just_booted) {
+            context.evidence.record_fencing(&sender.as_str().into());
+        }
+
         // the next plan needs the node's attributes
         context.decide(Decision::AwaitAttribute {
             node: sender.clone(),

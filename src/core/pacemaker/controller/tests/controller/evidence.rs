@@ -1,9 +1,10 @@
 //! Evidence yields to the administrator, and ends with its subject.
 
 use crate::{
-    cluster::{Cluster, operation},
+    cluster::{ALL, Cluster, operation},
     safety::{PROBE, ban_without_discovery, play, refresh, running},
 };
+use core_controller::State;
 use core_messages::controller::{Request, task};
 use core_status::Role;
 use core_types::Release;
@@ -74,6 +75,33 @@ fn all_controllers_forget_a_removed_node_unless_it_is_active() {
         cluster.run_until_idle();
         assert_possible_role(&mut cluster, role);
     }
+}
+
+#[test]
+fn without_fencing_only_a_reboot_ends_the_evidence_about_a_lost_member() {
+    for (has_fencing, has_rebooted, role) in
+        [(false, true, Role::Stopped), (false, false, Role::Started), (true, true, Role::Started)]
+    {
+        let mut cluster = running(&["db"]);
+        cluster.set_option("stonith-enabled", &has_fencing.to_string());
+        cluster.power_off(2);
+
+        cluster.settings.has_run_since_boot = !has_rebooted;
+        cluster.start(2, false);
+        cluster.report_members(&ALL);
+        cluster.report_controllers(&ALL);
+        cluster.with(1, |controller, _| assert_eq!(controller.possible_role("n2", "db"), role, "{has_fencing}"));
+    }
+}
+
+#[test]
+fn a_later_join_is_not_taken_for_a_reboot() {
+    let mut cluster = running(&["db"]);
+    refresh(&mut cluster, 2, "db");
+    cluster.power_off(1);
+    cluster.elect(3);
+    assert_eq!(cluster.state(3), State::Planning);
+    assert_eq!(cluster.doubts(), ["db@n2"]);
 }
 
 #[test]
