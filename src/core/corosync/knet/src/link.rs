@@ -254,10 +254,15 @@ impl Link {
     /// Sends enough quick pings to bring the link up, if it has failed a short time ago. Otherwise there is no hurry: its node
     /// has left the ring, and a gather must wait until libknet has brought its links up, too.
     pub(crate) fn rescue(&mut self, now: Nanos) {
-        let is_recent = now.saturating_sub(self.since) < self.pinger.timeout() * RESCUE_PERCENT / 100;
-        if !self.connected && self.stats.down_count > 0 && is_recent {
+        if self.has_just_failed(now) {
             self.rescue_pings = self.pong_count.saturating_add(1);
         }
+    }
+
+    /// Returns whether the link went down so recently that its node may still be in the ring.
+    fn has_just_failed(&self, now: Nanos) -> bool {
+        let is_recent = now.saturating_sub(self.since) < self.pinger.timeout() * RESCUE_PERCENT / 100;
+        !self.connected && self.stats.down_count > 0 && is_recent
     }
 
     /// Extends the pong deadline, and updates the latency unless the pong took longer than the ping timeout. Marks a
@@ -315,8 +320,10 @@ impl Link {
         if self.connected || !self.enabled {
             return self.enabled && !self.path.has_mtu();
         }
-        // In a mixed cluster, only newer versions of libknet need this. Other links must not recover sooner than its own.
-        let answers = (self.is_peer_upstream || !self.is_mixed) && self.pongs > 0 && !self.has_pong_timed_out(now);
+        // In a mixed cluster, only newer versions of libknet need this, when a node arrives. A link that recovered sooner than
+        // an older version's would keep a lossy node in the ring, which stalls meanwhile.
+        let may_hurry = !self.is_mixed || (self.is_peer_upstream && !self.has_just_failed(now));
+        let answers = may_hurry && self.pongs > 0 && !self.has_pong_timed_out(now);
         if answers {
             self.mark_up(id, now, context);
         }

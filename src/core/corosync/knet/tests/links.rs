@@ -2,6 +2,7 @@
 
 use core_knet::compression::{Compressor, Model};
 use core_knet::crypto::Keys;
+use core_knet::wire::{self, Ping};
 use core_knet::{HiddenFault, Pings, Policy};
 use core_types::{MILLIS, NodeId};
 use test_doubles::links::{ETHERNET, SimulatedNetwork, address};
@@ -260,6 +261,26 @@ fn frames_are_accepted_while_a_link_is_coming_up() {
     assert_eq!(network.take_received(1), [b"early"]);
     network.run(10 * MILLIS);
     assert!(network.reaches(1, 0));
+}
+
+#[test]
+fn frames_from_libknet_do_not_bring_up_a_link_that_has_just_failed() {
+    for (cut_millis, is_accepted) in [(700, false), (5000, true)] {
+        let mut network = settled(1);
+        // node 1 needs more pongs, so that node 0 sends first
+        network.with_node(1, |knet, _| knet.set_pong_count(NodeId(1), 0, 100).unwrap());
+        network.cut(0, 1, 0, true);
+        network.run(cut_millis * MILLIS);
+        network.cut(0, 1, 0, false);
+        network.run(900 * MILLIS);
+        assert!(network.reaches(0, 1) && !network.reaches(1, 0));
+
+        let unmarked = Ping { link: 0, time: [0; 16], seq: 0, timed: true };
+        network.arrive(1, address(0, 0), &wire::ping(1, unmarked, false));
+        network.send(0, None, b"early");
+        network.run(MILLIS);
+        assert_eq!(!network.take_received(1).is_empty(), is_accepted, "after a cut of {cut_millis} ms");
+    }
 }
 
 #[test]
