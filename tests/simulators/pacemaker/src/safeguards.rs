@@ -26,6 +26,26 @@ pub(crate) fn run(scenario: &Scenario, is_traced: bool) -> Result<Outcome, Viola
     let mut calm = new_cluster(seed, &scenario.configuration, Corosync::Model, is_traced);
     observe(&mut calm, seed, |cluster| Administrator::run(cluster, start))?;
 
+    // A safeguard can save a transition, so that a resource moves before a node is back, and again after that. Such luck
+    // depends on how long a reboot takes, while harm that a safeguard causes does not.
+    compare(calm.clone(), scenario, seed, steps).or_else(|violation| match violation.rule {
+        Rule::Safeguards => {
+            calm.is_traced = false;
+            compare(calm, scenario, !seed, steps).map_err(|_| violation)
+        }
+        _ => Err(violation),
+    })
+}
+
+/// Takes the steps with and without the safeguards. `durations` seeds the times of agents, fencings and reboots.
+fn compare(
+    mut calm: Cluster,
+    scenario: &Scenario,
+    durations: u64,
+    steps: &[(Duration, Step)],
+) -> Result<Outcome, Violation> {
+    let seed = scenario.seed;
+    calm.duration_seed = Some(durations);
     let (mut on, outcome) = play(&calm, seed, "none", steps);
     let outcome = outcome?;
 
@@ -58,7 +78,7 @@ fn play(
     disabled: &str,
     steps: &[(Duration, Step)],
 ) -> (Cluster, Result<Outcome, Violation>) {
-    let mut cluster = Cluster { harm: Harm::since(calm.queue.now), duration_seed: Some(seed), ..calm.clone() };
+    let mut cluster = Cluster { harm: Harm::since(calm.queue.now), ..calm.clone() };
     cluster.trace(&format!("{}={disabled}", Safeguards::PROPERTY));
     cluster.set_option(Safeguards::PROPERTY, disabled);
 

@@ -136,6 +136,14 @@ const ADMINISTRATION_TRAPS: [Trap; 5] = [
     },
 ];
 
+/// A mistake that the comparison with a cluster without safeguards reveals.
+const SAFEGUARD_TRAP: Trap = Trap {
+    name: "a node with a resource in doubt is fenced",
+    file: "scheduler/src/action/probe.rs",
+    place: "«draft[probe].expect_code(ocf::NOT_RUNNING)»",
+    wrong: "draft[probe].expect_code(ocf::NOT_RUNNING); draft.fence_node(node, \"a resource is in doubt\")",
+};
+
 /// Mistakes that only a disturbance at the right moment reveals, each with the cases that try it.
 const MOMENT_TRAPS: [(Trap, [&str; 4]); 3] = [
     (
@@ -274,6 +282,7 @@ fn all_traps() -> impl Iterator<Item = (&'static Trap, &'static [&'static str])>
         .chain(of_ais)
         .chain(RING_TRAPS.iter().map(|trap| (trap, &["sim", "sick", "seeds"][..])))
         .chain(ADMINISTRATION_TRAPS.iter().map(|trap| (trap, &["pacemaker-sim", "administration", "seeds"][..])))
+        .chain([(&SAFEGUARD_TRAP, &["pacemaker-sim", "safeguards", "seeds"][..])])
         .chain(MOMENT_TRAPS.iter().map(|(trap, cases)| (trap, &cases[..])))
 }
 
