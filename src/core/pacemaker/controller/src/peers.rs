@@ -380,11 +380,20 @@ impl Peers {
 
     /// Returns the id and name of a cluster node in the CIB, also if corosync does not know it. `name` may be an id, too.
     pub(crate) fn entry_of(&self, name: &str) -> Option<Entry> {
-        // an entry with the id of another node is out of date
-        let mut entries = self.entries.iter().filter(|entry| self.name_of(&entry.id).is_none());
         let by_id = || Some(Entry { id: name.to_owned(), name: self.name_of(name)?.into() });
-        let in_cib = || entries.find(|entry| entry.name == name).cloned();
+        let in_cib = || self.entries_of_unknown().find(|entry| entry.name == name).cloned();
         self.find(name).map(Entry::of).or_else(in_cib).or_else(by_id)
+    }
+
+    /// Returns the CIB's other entries with the name of this one. A node that has got a new id has two until it is back.
+    pub(crate) fn namesakes_of(&self, entry: &Entry) -> Vec<Entry> {
+        let is_namesake = |other: &&Entry| other.name == entry.name && other.id != entry.id;
+        self.entries_of_unknown().filter(is_namesake).cloned().collect()
+    }
+
+    /// Returns the entries that only the CIB has. One with the id of a known node is that node's, or out of date.
+    fn entries_of_unknown(&self) -> impl Iterator<Item = &Entry> {
+        self.entries.iter().filter(|entry| self.name_of(&entry.id).is_none())
     }
 
     /// Returns the name of the node whose id in the CIB is `id`; `None` if it is unknown.

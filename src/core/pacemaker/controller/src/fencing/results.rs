@@ -224,6 +224,7 @@ pub(super) fn record_fenced(host: &str, context: &mut Context) -> bool {
         return true;
     }
     let Some(entry) = context.peers.entry_of(host) else { return false };
+    let namesakes = context.peers.namesakes_of(&entry);
     // a node that only the CIB knows has no other state than this
     let mut absent = Peer::default();
     let form = context.state_form();
@@ -232,6 +233,10 @@ pub(super) fn record_fenced(host: &str, context: &mut Context) -> bool {
     peer.mark_down();
     let mut status = Document::new(STATUS);
     append_state(&mut status, &entry, peer, Fields::all(), form, ORIGIN);
+    // The scheduler would have the node fenced again for each entry without this state.
+    for namesake in namesakes {
+        append_state(&mut status, &namesake, peer, Fields::all(), form, ORIGIN);
+    }
     context.write_cib("the state of a fenced node", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
     delete_state(host, AS_DC, context);
 
