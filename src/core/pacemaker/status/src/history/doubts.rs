@@ -21,7 +21,10 @@ pub(super) fn apply_ready(status: &mut Status, doubts: &mut Vec<Doubt>) -> bool 
     let count = doubts.len();
     doubts.retain(|doubt| match status.nodes.find(&doubt.node) {
         Some(node) if status[node].is_history_read => {
-            if doubt.was_fenced {
+            // A node that has missed its fencing brings back the attribute of an earlier unfencing, and goes on like any other.
+            // With startup probes, those find its resources.
+            let goes_on = is_unfenced(status, node) && !status.options.startup_probes;
+            if doubt.was_fenced && !goes_on {
                 apply_to_fenced(status, doubt, node);
             } else {
                 apply(status, doubt, node);
