@@ -27,7 +27,7 @@ pub(crate) fn run(scenario: &Scenario, is_traced: bool) -> Result<Outcome, Viola
     observe(&mut calm, seed, |cluster| Administrator::run(cluster, start))?;
 
     // A safeguard can save a transition, so that a resource moves before a node is back, and again after that. Such luck
-    // depends on how long a reboot takes, while harm that a safeguard causes does not.
+    // depends on how long a reboot takes, so the harm must also show with other durations. That misses harm which needs rare ones.
     compare(calm.clone(), scenario, seed, steps).or_else(|violation| match violation.rule {
         Rule::Safeguards => {
             calm.is_traced = false;

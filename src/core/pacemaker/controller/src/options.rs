@@ -43,7 +43,7 @@ pub(crate) struct Options {
     pub(crate) locks_at_shutdown: bool,
     /// Whether the scheduler looks for resources whose state is unknown (`enable-startup-probes`).
     pub(crate) has_probes: bool,
-    /// Whether the scheduler has lost nodes fenced (`stonith-enabled`).
+    /// Whether fencing is enabled (`stonith-enabled`).
     pub(crate) has_fencing: bool,
     /// `stonith-watchdog-timeout`, unless it is off.
     pub(crate) watchdog_timeout: Option<String>,

@@ -65,8 +65,9 @@ impl Report {
 
     /// Appends the report to the root of a document with a message's data.
     pub(crate) fn append_to(&self, data: &mut Document) {
-        let list = append(data, data.root(), LIST, &[("id", &self.node), (IS_USED, &self.is_used.to_string())]);
-        data.set_attribute(list, HAS_JUST_BOOTED, &self.has_just_booted.to_string());
+        let [is_used, has_just_booted] = [self.is_used, self.has_just_booted].map(|flag| flag.to_string());
+        let attributes = [("id", &*self.node), (IS_USED, &is_used), (HAS_JUST_BOOTED, &has_just_booted)];
+        let list = append(data, data.root(), LIST, &attributes);
         for Running { resource, key, time_left } in &self.operations {
             let time_left = u32::try_from(time_left.as_millis()).unwrap_or(u32::MAX).to_string();
             append(data, list, "operation", &[("id", resource), (TRANSITION_KEY, key), (TIME_LEFT, &time_left)]);

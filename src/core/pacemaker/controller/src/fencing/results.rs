@@ -232,10 +232,9 @@ pub(super) fn record_fenced(host: &str, context: &mut Context) -> bool {
     let was_joining = !matches!(peer.progress(), Progress::None | Progress::Confirmed);
     peer.mark_down();
     let mut status = Document::new(STATUS);
-    append_state(&mut status, &entry, peer, Fields::all(), form, ORIGIN);
     // The scheduler would have the node fenced again for each entry without this state.
-    for namesake in namesakes {
-        append_state(&mut status, &namesake, peer, Fields::all(), form, ORIGIN);
+    for entry in std::iter::once(entry).chain(namesakes) {
+        append_state(&mut status, &entry, peer, Fields::all(), form, ORIGIN);
     }
     context.write_cib("the state of a fenced node", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
     delete_state(host, AS_DC, context);

@@ -21,10 +21,10 @@ pub(super) fn apply_ready(status: &mut Status, doubts: &mut Vec<Doubt>) -> bool 
     let count = doubts.len();
     doubts.retain(|doubt| match status.nodes.find(&doubt.node) {
         Some(node) if status[node].is_history_read => {
-            // A node that has missed its fencing brings back the attribute of an earlier unfencing, and goes on like any other.
-            // With startup probes, those find its resources.
-            let goes_on = is_unfenced(status, node) && !status.options.startup_probes;
-            if doubt.was_fenced && !goes_on {
+            // A node that has missed its fencing brings back the attribute of an earlier unfencing, so it counts as unfenced.
+            // Only startup probes would find its resources.
+            let is_overlooked = is_unfenced(status, node) && !status.options.startup_probes;
+            if doubt.was_fenced && !is_overlooked {
                 apply_to_fenced(status, doubt, node);
             } else {
                 apply(status, doubt, node);
