@@ -21,8 +21,8 @@ pub(crate) struct Causes {
     has_lost_controller: bool,
     /// Whether a member was put into standby.
     has_standby: bool,
-    /// Hosts whose executor was killed, or whose controller or CIB manager was frozen: the controller then ends with results that
-    /// it has not stored.
+    /// Hosts whose executor was killed, or whose executor, controller or CIB manager was frozen, which pacemakerd then kills. The
+    /// controller ends without some results, or before it has stored them.
     losing_results: BTreeSet<Host>,
     /// Resources whose histories a user has deleted.
     cleaned: BTreeSet<Resource>,
@@ -70,7 +70,9 @@ impl Causes {
             Step::Run(_, Command::Promote(_)) => drop(self.steered.insert(Resource::Store)),
             _ => {}
         }
-        if let Step::Kill(host, Daemon::Executor) | Step::Freeze(host, Daemon::Cib | Daemon::Controller) = step {
+        if let Step::Kill(host, Daemon::Executor)
+        | Step::Freeze(host, Daemon::Executor | Daemon::Cib | Daemon::Controller) = step
+        {
             self.losing_results.insert(host);
         }
         match step {
