@@ -318,6 +318,7 @@ impl Cluster {
                 let Some(target) = self.judge.check_fencing(&self.nodes, node, port, since) else { return 1 };
                 self.note_truth(|truth, now| truth.record_fencing(target, now));
                 if kind == "storage" {
+                    self.harm.record_cut_off(target, self.has_disks(target));
                     self.judge.record_cut_off(target);
                 } else if !self.has_mutation(Mutation::LyingDevice) {
                     self.reboot(target);

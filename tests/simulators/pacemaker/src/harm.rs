@@ -13,8 +13,10 @@ const DOWNTIME_MARGIN: Duration = Duration::from_secs(15);
 /// The harm since a point in time.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Harm {
-    /// By the index of the node.
-    power_losses: BTreeMap<usize, usize>,
+    /// Losses of the power or of the disks, by the index of the node.
+    losses: BTreeMap<usize, usize>,
+    /// Fencings from the disks that have hit a node without them.
+    repeated_cut_offs: usize,
     /// Stops and demotions.
     stops: BTreeMap<Resource, usize>,
     /// The resources that a user wants restarted, each with the nodes on which it has not been started since.
@@ -85,14 +87,26 @@ impl Harm {
 
     /// Counts a power loss, whatever has caused it. A fencing counts even if it hits a node that is off, which is a matter of luck.
     pub(crate) fn record_power_loss(&mut self, node: usize) {
-        *self.power_losses.entry(node).or_default() += 1;
+        *self.losses.entry(node).or_default() += 1;
+    }
+
+    /// Counts a fencing from the disks.
+    pub(crate) fn record_cut_off(&mut self, node: usize, had_disks: bool) {
+        *self.losses.entry(node).or_default() += 1;
+        self.repeated_cut_offs += usize::from(!had_disks);
     }
 
     /// Describes the first way in which this harm is greater than another.
     pub(crate) fn find_excess(&self, other: &Harm) -> Option<String> {
-        let loss = self.power_losses.iter().find(|(node, count)| other.power_losses.get(node) < Some(count));
+        let loss = self.losses.iter().find(|(node, count)| other.losses.get(node) < Some(count));
         if let Some((node, count)) = loss {
-            return Some(format!("node {} loses its power {count} times", node + 1));
+            return Some(format!("node {} loses its power or disks {count} times", node + 1));
+        }
+
+        // A needless fencing aborts the recovery, so that the node's resources may be found before they start elsewhere.
+        // The run that saves their restart in this way is no better.
+        if other.repeated_cut_offs > self.repeated_cut_offs {
+            return None;
         }
 
         // The other run may have refused a restart, because the resource did not look active at that moment.
@@ -130,5 +144,19 @@ mod tests {
         assert!(!is_excess(1, Resource::Alone));
         assert!(is_excess(2, Resource::Alone));
         assert!(is_excess(1, Resource::Spare));
+    }
+
+    #[test]
+    fn only_a_needless_fencing_excuses_the_stops_of_the_other_run() {
+        let mut on = Harm::default();
+        on.record_stop(Resource::Alone);
+
+        let mut off = Harm::default();
+        off.record_cut_off(0, true);
+        assert!(on.find_excess(&off).is_some());
+
+        off.record_cut_off(0, false);
+        assert!(on.find_excess(&off).is_none());
+        assert!(off.find_excess(&on).is_some());
     }
 }
