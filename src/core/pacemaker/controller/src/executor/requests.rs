@@ -168,12 +168,12 @@ impl Executor {
     }
 
     /// Deletes the histories of a node and some `remote` ones and cancels their recurring operations, so that the DC probes all
-    /// resources again.
+    /// resources again. Connections keep their monitors: the probes may wait for an action on a remote node that is dead.
     fn reprobe_node(&mut self, node: &str, requester: &Requester, remote: &[String], context: &mut Context) {
         const FUNCTION: &str = "handle_reprobe_op";
         context.log(Level::Notice, FUNCTION, "Forcing the status of all resources to be redetected");
         for node in remote.iter().map(String::as_str).chain([node]) {
-            self.cancel_recurring(|operation| operation.node == node, context);
+            self.cancel_recurring(|operation| operation.node == node && !operation.is_on_connection(), context);
             self.unregister_fence_devices(node, context);
             self.forget_resources(node);
             let path = format!("{}/{LRM}", context.state_path(node));

@@ -163,6 +163,18 @@ fn a_refresh_of_all_nodes_deletes_the_history_of_a_disconnected_one() {
 }
 
 #[test]
+fn a_connection_is_still_monitored_after_a_refresh() {
+    let mut cluster = connected();
+    cluster.run(&[on_connection("far_monitor_5000", "")]);
+    cluster.request(2, "probe_again", "far");
+    cluster.run_until_idle();
+
+    cluster.executors.is_silent = true;
+    cluster.pass_seconds(10);
+    assert_eq!(cluster.read("//lrm_rsc_op[@id='far_last_failure_0']", "operation").as_deref(), Some("monitor"));
+}
+
+#[test]
 fn the_fencing_of_a_remote_node_leaves_its_values_in_the_attribute_daemons() {
     let mut cluster = connected();
     cluster.purged.clear();
