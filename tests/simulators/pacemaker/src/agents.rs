@@ -206,6 +206,9 @@ impl Cluster {
                 if !work.interval.is_zero() && self.nodes[node].life(Part::Executor) == process.life {
                     let run = (node, process.life, operation);
                     self.judge.record_monitor_result(&self.nodes[node].name, work, run, code != ocf::OK);
+                    if code == ocf::NOT_RUNNING {
+                        self.harm.record_crash(work.resource);
+                    }
                 }
                 (Part::Executor, Input::AgentExit(operation, exit(code, "")))
             }

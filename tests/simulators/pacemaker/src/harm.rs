@@ -17,6 +17,8 @@ pub(crate) struct Harm {
     losses: BTreeMap<usize, usize>,
     /// Fencings from the disks that have hit a node without them.
     repeated_cut_offs: usize,
+    /// The resources whose crash a recurring monitor has found.
+    crashes: BTreeSet<Resource>,
     /// Stops and demotions.
     stops: BTreeMap<Resource, usize>,
     /// The resources that a user wants restarted, each with the nodes on which it has not been started since.
@@ -96,6 +98,21 @@ impl Harm {
         self.repeated_cut_offs += usize::from(!had_disks);
     }
 
+    /// Records that a recurring monitor has found a resource stopped.
+    pub(crate) fn record_crash(&mut self, resource: Resource) {
+        self.crashes.insert(resource);
+    }
+
+    /// Returns whether this run has escaped a recovery of the `other` by accident, so that its stops are no measure.
+    fn is_lucky(&self, other: &Harm) -> bool {
+        // It aborts the recovery, so that the node's resources may be found before they start elsewhere.
+        let has_needless_fencing = self.repeated_cut_offs > other.repeated_cut_offs;
+        // A restart for another reason has come before the monitor, so that no failure counts.
+        let has_hidden_crash = !other.crashes.is_subset(&self.crashes);
+
+        has_needless_fencing || has_hidden_crash
+    }
+
     /// Describes the first way in which this harm is greater than another.
     pub(crate) fn find_excess(&self, other: &Harm) -> Option<String> {
         let loss = self.losses.iter().find(|(node, count)| other.losses.get(node) < Some(count));
@@ -103,9 +120,7 @@ impl Harm {
             return Some(format!("node {} loses its power or disks {count} times", node + 1));
         }
 
-        // A needless fencing aborts the recovery, so that the node's resources may be found before they start elsewhere.
-        // The run that saves their restart in this way is no better.
-        if other.repeated_cut_offs > self.repeated_cut_offs {
+        if other.is_lucky(self) {
             return None;
         }
 
@@ -158,5 +173,16 @@ mod tests {
         off.record_cut_off(0, false);
         assert!(on.find_excess(&off).is_none());
         assert!(off.find_excess(&on).is_some());
+    }
+
+    #[test]
+    fn a_crash_excuses_stops_only_if_the_other_run_has_not_found_it() {
+        let (mut on, mut off) = (Harm::default(), Harm::default());
+        on.record_crash(Resource::Address);
+        on.record_stop(Resource::Alone);
+        assert!(on.find_excess(&off).is_none());
+
+        off.record_crash(Resource::Address);
+        assert!(on.find_excess(&off).is_some());
     }
 }
