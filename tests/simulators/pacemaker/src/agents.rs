@@ -248,8 +248,10 @@ impl Cluster {
         let target = work.target.filter(|_| action == Action::MigrateTo);
         self.judge.migration_sources.extend(target.map(|(target, _)| ((target, resource), node)));
         let fails = matches!(work.misbehaviour, Some(Misbehaviour::Fails | Misbehaviour::Hangs));
-        let is_cut =
-            target.is_some_and(|(target, boots)| !self.reaches(node, target) || self.nodes[target].boots != boots);
+        // Fabric fencing only protects a resource that needs the disks for its migration, see limits.md.
+        let is_cut = target.is_some_and(|(target, boots)| {
+            !self.reaches(node, target) || self.nodes[target].boots != boots || !self.has_disks(node)
+        });
         let (role, code) = match work.misbehaviour {
             Some(Misbehaviour::IsDegraded) => (before, before.degraded_code()),
 

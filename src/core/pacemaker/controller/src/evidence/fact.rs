@@ -56,7 +56,9 @@ impl Fact {
 
     /// Returns what follows from a one-time operation in a history. One that has failed may or may not have had its effect.
     pub(super) fn of_entry(entry: &HistoryEntry) -> Option<Fact> {
-        if entry.is_pending() {
+        // A migration may go on after a controller has given it up, and arrive after the stop on its target.
+        let is_given_up = entry.status == ExecStatus::NotConnected || entry.call < 0;
+        if entry.is_pending() || (entry.task == Task::MigrateTo && is_given_up) {
             return Fact::of_order(&entry.task, &entry.key, entry.migration_target);
         }
 
@@ -136,9 +138,9 @@ impl Fact {
         (self.is_fenced(), step, progress, self.role)
     }
 
-    /// Returns whether both facts are results of one action.
-    pub(super) fn is_same_result(&self, other: &Fact) -> bool {
-        self.key == other.key && matches!((&self.stage, &other.stage), (Stage::Ended(_), Stage::Ended(_)))
+    /// Returns whether this is a result of the action with a key.
+    pub(super) fn is_result_of(&self, key: &TransitionKey) -> bool {
+        self.key == *key && matches!(self.stage, Stage::Ended(_))
     }
 
     /// Returns whether the facts come from the DCs of two partitions with the same term, so that neither is later.

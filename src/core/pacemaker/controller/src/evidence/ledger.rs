@@ -48,7 +48,7 @@ fn is_shown(fact: &Fact, history: &[HistoryEntry]) -> bool {
     // A failure that no DC has ordered, as from `crm_resource --fail`, replaces the last result. The scheduler recovers from it.
     let last = results().max_by_key(|entry| entry.call);
     last.is_some_and(|entry| entry.code != ocf::OK && Fact::of_entry(entry).is_none())
-        || latest(results()).is_some_and(|(_, result)| result.supersedes(fact) || result.is_same_result(fact))
+        || latest(results()).is_some_and(|(_, result)| result.supersedes(fact) || fact.is_result_of(&result.key))
 }
 
 /// Returns the fact that counts for each resource of a node.

@@ -112,3 +112,18 @@ fn a_fencing_settles_a_migrations_target_only_after_the_migration() {
         assert_eq!(evidence.role(&"n2".into(), "db"), Role::Stopped);
     }
 }
+
+#[test]
+fn a_fencing_puts_the_target_of_a_migration_in_doubt_unless_its_agent_has_ended() {
+    let dc = TransitionKey::controller_in_term(DCS[0], 1);
+    let stop_on_target = cib("stop", &format!("1:2:0:{dc}"), &result(1, 0)).replace("uname='n1'", "uname='n2'");
+    let (disconnected, overdue) = ("op-status='8' call-id='1' rc-code='1'", "op-status='2' call-id='-1' rc-code='1'");
+
+    for (failure, role) in [(disconnected, Role::Started), (overdue, Role::Started), (&result(1, 1), Role::Stopped)] {
+        let mut evidence = collect(&[cib("migrate_to", &format!("1:1:0:{dc}"), failure), stop_on_target.clone()]);
+        assert_eq!(evidence.role(&"n2".into(), "db"), Role::Stopped);
+
+        evidence.record_fencing(&"n1".into());
+        assert_eq!(evidence.role(&"n2".into(), "db"), role, "{failure}");
+    }
+}
