@@ -279,8 +279,9 @@ fn find_doubts(cib: &Document, in_flight: &InFlight, fencing: &Fencing, context:
     unshown.extend(fencing.survivors(context).into_iter().filter(has_no_result));
     retire_removed(&mut unshown, cib, context);
 
+    // An operation that has outlived a fencing must not get the disks back either, and only a survivor holds the unfencing.
     let mut doubts = in_flight.doubts(context.evidence);
-    doubts.extend(unshown.into_iter().filter(|doubt| !in_flight.has(&doubt.node, &doubt.resource)));
+    doubts.extend(unshown.into_iter().filter(|doubt| doubt.was_fenced || !in_flight.has(&doubt.node, &doubt.resource)));
     doubts
 }
 
