@@ -2,7 +2,7 @@
 
 use crate::{ActionId, Draft, OrderFlags};
 use core_cib_model::status::names;
-use core_messages::attributes::UNFENCED_ATTRIBUTE;
+use core_messages::{attributes::UNFENCED_ATTRIBUTE, departure::Departure};
 use core_status::{Basis, Digest, Digests, NodeIndex, NodeKind, RscFlags, RscId, Status, Task, Unsettled};
 use std::borrow::Cow;
 
@@ -117,6 +117,13 @@ fn can_unfence(status: &Status, node: NodeIndex) -> bool {
     status.options.unfencing && status[node].online && !status[node].is_unclean() && !status[node].is_leaving()
 }
 
+/// Returns whether a resource has outlived a node's fencing and runs elsewhere, too. Its stop precedes the unfencing, but
+/// maintenance has no stops. It has no starts either, so nothing needs the disks meanwhile. Upstream unfences the node.
+fn must_stay_fenced(status: &mut Status, node: NodeIndex) -> bool {
+    let survivor = status.second_copy_in_maintenance(node);
+    survivor.is_some_and(|rsc| status.depart(Departure::EvidenceOutlivesHistory, rsc, Some(node)))
+}
+
 /// Requires unfencing because `rsc` has changed on a node, if it is a fence device. If that node cannot be unfenced, all others
 /// in the device's table of scores are.
 pub(super) fn unfence_for_device(draft: &mut Draft, rsc: RscId, node: NodeIndex, reason: &'static str) {
@@ -147,14 +154,20 @@ pub(super) fn order_after_unfencing(
     let unfence = unfencing_of(draft, node);
     let may_have_survived =
         |doubt: &Unsettled| doubt.rsc == rsc && doubt.node == node && doubt.basis == Basis::Survivor;
-    if draft[action].task == Task::Monitor && draft.status.unsettled.iter().any(may_have_survived) {
+    let is_due = draft.status[node].attribute(UNFENCED_ATTRIBUTE).is_none_or(|time| time == "0")
+        && can_unfence(&draft.status, node);
+    let is_withheld = is_due && must_stay_fenced(&mut draft.status, node);
+
+    let is_probe = draft[action].task == Task::Monitor;
+    if is_probe && draft.status.unsettled.iter().any(may_have_survived) {
         draft.link(action, unfence, kinds | OrderFlags::NEEDS_FIRST);
+    } else if is_probe && is_withheld {
+        draft[action].block();
     } else {
         draft.link(unfence, action, kinds);
     }
-    if draft.status[node].attribute(UNFENCED_ATTRIBUTE).is_none_or(|time| time == "0")
-        && can_unfence(&draft.status, node)
-    {
+
+    if is_due && !is_withheld {
         let reason = format!("required by {} {}", draft.status[rsc].id, draft[action].task);
         require_fencing(draft, node, Some(UNFENCE), Some(reason.into()));
     }

@@ -235,6 +235,21 @@ fn is_left_to_history(status: &Status, rsc: RscId, node: NodeIndex) -> bool {
     is_migrating || is_removed || is_device || (is_pending && is_reachable(status, node))
 }
 
+impl Status {
+    /// Returns a second copy of a resource that needs unfencing, if maintenance keeps it active on a node.
+    #[must_use]
+    pub fn second_copy_in_maintenance(&self, node: NodeIndex) -> Option<RscId> {
+        let is_in_maintenance = self.options.maintenance_mode || self[node].maintenance;
+        let is_rival = |rsc: &RscId| {
+            let resource = &self[*rsc];
+            resource.is(RscFlags::NEEDS_UNFENCING)
+                && !resource.is(RscFlags::FENCE_DEVICE)
+                && is_second_copy(self, *rsc, node, resource.role)
+        };
+        is_in_maintenance.then(|| self[node].running.iter().copied().find(is_rival))?
+    }
+}
+
 /// Returns whether a role on a node would be one too many.
 fn is_second_copy(status: &Status, rsc: RscId, node: NodeIndex, role: Role) -> bool {
     let is_elsewhere = |rsc: RscId| status[rsc].running_on.iter().any(|other| *other != node);
