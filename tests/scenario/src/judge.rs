@@ -178,7 +178,9 @@ impl Judge {
         }
         for resource in Resource::ALL {
             let has_acted = self.runs.as_ref().is_some_and(|runs| runs.has_any((resource, host)));
-            if has_acted || self.activity.is_exclusive((resource, host)) {
+            let is_limited = self.configuration.clone_max(resource).is_some();
+            let may_move = is_limited && self.activity.claim((resource, host)) > Role::Stopped;
+            if has_acted || may_move || self.activity.is_exclusive((resource, host)) {
                 self.allow_runs(resource);
             }
         }

@@ -23,11 +23,16 @@ pub(crate) struct Harm {
     stops: BTreeMap<Resource, usize>,
     /// The resources that a user wants restarted, each with the nodes on which it has not been started since.
     due_restarts: BTreeSet<(Resource, usize)>,
-    /// The number of restarts that users have asked for.
-    restart_requests: BTreeMap<Resource, usize>,
+    /// The stops and demotions of the restarts that users have asked for.
+    requested_stops: BTreeMap<Resource, usize>,
     downtimes: BTreeMap<Resource, Duration>,
     /// The time up to which `downtimes` are counted.
     counted_until: Duration,
+}
+
+/// Returns the number of demotions and stops that end a role.
+fn steps_down(role: Role) -> usize {
+    usize::from(role > Role::Started) + usize::from(role > Role::Stopped)
 }
 
 impl Harm {
@@ -65,10 +70,11 @@ impl Harm {
         }
     }
 
-    /// Records that a user wants a resource restarted, on whichever of this many nodes it runs.
-    pub(crate) fn record_restart_request(&mut self, resource: Resource, nodes: usize) {
-        *self.restart_requests.entry(resource).or_default() += 1;
-        self.due_restarts.extend((0..nodes).map(|node| (resource, node)));
+    /// Records that a user wants a resource restarted that has these roles on the nodes. It may be about to start.
+    pub(crate) fn record_restart_request(&mut self, resource: Resource, roles: &[Role]) {
+        *self.requested_stops.entry(resource).or_default() +=
+            roles.iter().copied().map(steps_down).sum::<usize>().max(1);
+        self.due_restarts.extend((0..roles.len()).map(|node| (resource, node)));
     }
 
     /// Counts the stop that a requested restart has skipped, if its start finds the resource in an active `role`. The user has
@@ -80,10 +86,8 @@ impl Harm {
     }
 
     fn record_skipped_stop(&mut self, resource: Resource, role: Role) {
-        for lower in [Role::Started, Role::Stopped] {
-            if role > lower {
-                self.record_stop(resource);
-            }
+        for _ in 0..steps_down(role) {
+            self.record_stop(resource);
         }
     }
 
@@ -125,7 +129,7 @@ impl Harm {
         }
 
         // The other run may have refused a restart, because the resource did not look active at that moment.
-        let allowed = |resource| other.stops.get(resource).max(other.restart_requests.get(resource));
+        let allowed = |resource| other.stops.get(resource).max(other.requested_stops.get(resource));
         let stop = self.stops.iter().find(|(resource, count)| allowed(*resource) < Some(count));
         if let Some((resource, count)) = stop {
             return Some(format!("{resource:?} is stopped or demoted {count} times"));
@@ -145,7 +149,7 @@ mod tests {
     /// Returns whether some stops are worse than two starts of the active resource, after a user has had `requested` restarted.
     fn is_excess(stops: usize, requested: Resource) -> bool {
         let mut off = Harm::default();
-        off.record_restart_request(requested, 3);
+        off.record_restart_request(requested, &[Role::Started, Role::Stopped, Role::Stopped]);
         off.record_start(Resource::Alone, 0, Role::Started);
         off.record_start(Resource::Alone, 0, Role::Started);
 

@@ -226,7 +226,8 @@ impl Cluster {
     fn expect_restart(&mut self, resource: Resource) {
         let Some(judge) = &self.judge.scenario else { return };
         for other in Resource::ALL.into_iter().filter(|other| judge.configuration().are_related(resource, *other)) {
-            self.harm.record_restart_request(other, self.nodes.len());
+            let roles = self.nodes.iter().map(|node| node.resources.get(&other).copied().unwrap_or_default());
+            self.harm.record_restart_request(other, &roles.collect::<Vec<_>>());
         }
     }
 }
