@@ -24,7 +24,7 @@
 # make clean           removes the target folder
 
 CARGO ?= cargo
-NEED_CARGO = @command -v $(CARGO) >/dev/null || { echo "cargo is missing: install Rust 1.90 or later, https://rustup.rs" >&2; exit 1; };
+NEED_CARGO = @command -v $(CARGO) >/dev/null || { echo "cargo is missing: install Rust 1.100 or later, https://rustup.rs" >&2; exit 1; };
 RUN = $(CARGO) run --quiet --profile demo --package
 XTASK = $(NEED_CARGO) $(if $(SYSTOLE_XTASK),"$(SYSTOLE_XTASK)",$(RUN) xtask --)
 LAYOUT = --destdir "$(DESTDIR)" --prefix "$(prefix)" --libdir "$(libdir)" --sbindir "$(sbindir)" \

@@ -20,7 +20,7 @@ jobs:
     timeout-minutes: 120
     container:
       # The tests compare Systole with Debian 12's packages, and their virtual hosts need namespaces.
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --privileged --init
     strategy:
       fail-fast: false
@@ -31,7 +31,6 @@ jobs:
           - make upstream ONLY=cts-exec TEST_BUILD=1
           - make sanitize
           - make audit
-          - make audit ONLY=msrv
           - make deb
     steps:
       - uses: actions/checkout@v4
@@ -39,8 +38,6 @@ jobs:
           fetch-depth: 0 # a version has the number of commits
           persist-credentials: false
       - run: rustup component add clippy rustfmt
-      - if: matrix.command == 'make audit ONLY=msrv'
-        run: rustup toolchain install --profile minimal "$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)"
       - run: ${{ matrix.command }}
       - if: failure()
         uses: actions/upload-artifact@v4

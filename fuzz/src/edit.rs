@@ -107,7 +107,7 @@ fn pick_similar(message: &Document, number: usize, donor: &Document, like: Eleme
 
 /// Applies the edits in `bytes` to a message. Edits take values and parts from the message itself and from `donors`.
 pub(crate) fn apply(message: &mut Document, bytes: &[u8], donors: &[Document]) {
-    for edit in bytes.chunks_exact(EDIT_SIZE).take(EDITS_MAX) {
+    for edit in bytes.as_chunks::<EDIT_SIZE>().0.iter().take(EDITS_MAX) {
         let place = usize::from(u16::from_le_bytes([edit[1], edit[2]]));
         let choice = usize::from(u16::from_le_bytes([edit[3], edit[4]]));
         let own = message.clone();

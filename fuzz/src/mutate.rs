@@ -29,7 +29,7 @@ pub fn edge(bytes: &mut [u8], at: usize, width: usize, which: usize, swapped: bo
 
 /// Overwrites several numbers in `bytes`. Each change is `[offset u16, edge, width]`.
 pub fn edges(bytes: &mut [u8], changes: &[u8]) {
-    for change in changes.chunks_exact(4) {
+    for change in changes.as_chunks::<4>().0 {
         let at = usize::from(u16::from_le_bytes([change[0], change[1]]));
         edge(bytes, at, change[3].into(), change[2].into(), false);
     }

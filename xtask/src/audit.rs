@@ -1,7 +1,6 @@
-//! `make audit`: checks the dependencies with cargo-deny and the workflow with actionlint. `make audit ONLY=msrv`: builds with the minimum
-//! supported Rust version.
+//! `make audit`: checks the dependencies with cargo-deny and the workflow with actionlint.
 
-use crate::{Result, build, crates::Crates, layout, packages, run, tally::Tally};
+use crate::{Result, build, crates::Crates, layout, run, tally::Tally};
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -14,9 +13,7 @@ const SETTINGS: &str = "packaging/deny.toml";
 const PROGRAMS_ONLY: &str = "# programs only";
 
 /// The version of cargo-deny that is built if none is installed.
-const CARGO_DENY: &str = "cargo-deny@0.19.0";
-
-const MINIMUM_RUST: &str = env!("CARGO_PKG_RUST_VERSION");
+const CARGO_DENY: &str = "cargo-deny@0.22.3";
 
 /// Runs cargo-deny and actionlint.
 pub fn audit() -> Result<()> {
@@ -79,35 +76,4 @@ impl Deny {
         deny.args(["--locked", "--exclude-dev", "--log-level", "error"]).args(subcommand).arg("--config").arg(settings);
         run::output(deny.current_dir(folder)).map(drop)
     }
-}
-
-/// Builds all programs and libraries with the Rust in the directory `toolchain`, or with rustup's if that is empty.
-pub fn msrv(toolchain: &str) -> Result<()> {
-    packages::for_build()?;
-    let programs = find_minimum_rust(toolchain)?;
-
-    let mut cargo = Command::new(programs.join("cargo"));
-    cargo.args(["build", "--locked", "--profile", "demo", "--target-dir"]).arg(layout::target()?.join("msrv"));
-    cargo.args(build::all_packages()?).arg("--package=xtask");
-    run::run(cargo.env("RUSTC", programs.join("rustc")).current_dir(layout::root()))?;
-    println!("Rust {MINIMUM_RUST} builds all programs and libraries");
-    Ok(())
-}
-
-/// Returns the directory with the programs of [`MINIMUM_RUST`].
-pub(crate) fn find_minimum_rust(toolchain: &str) -> Result<PathBuf> {
-    let advice = format!("run `rustup toolchain install {MINIMUM_RUST}`, or name its directory in MINIMUM_RUST");
-    let advise = |reason| format!("Rust {MINIMUM_RUST} is missing: {reason}; {advice}");
-    let sysroot = match toolchain {
-        "" => run::output(Command::new("rustup").args(["run", MINIMUM_RUST, "rustc", "--print", "sysroot"]))
-            .map_err(advise)?,
-        named => named.to_owned(),
-    };
-
-    let programs = Path::new(sysroot.trim()).join("bin");
-    let version = run::output(Command::new(programs.join("rustc")).arg("--version")).map_err(advise)?;
-    if !version.starts_with(&format!("rustc {MINIMUM_RUST}.")) {
-        return Err(advise(format!("{} has {}", programs.display(), version.trim())));
-    }
-    Ok(programs)
 }

@@ -316,7 +316,7 @@ impl Layout {
 
 /// Returns the project's folder.
 pub fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().map(Path::to_owned).unwrap_or_default()
+    Path::new(env!("CARGO_MANIFEST_DIR")).parent().map_or_default(Path::to_owned)
 }
 
 /// Returns all files in and below a folder, sorted.

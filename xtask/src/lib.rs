@@ -56,7 +56,6 @@ use std::process::ExitCode;
 pub type Result<T> = std::result::Result<T, String>;
 
 /// Prints a program's error, and returns its exit code.
-#[must_use]
 pub fn exit_code(outcome: Result<()>) -> ExitCode {
     outcome.inspect_err(|reason| eprintln!("error: {reason}")).map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS)
 }

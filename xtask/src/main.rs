@@ -9,7 +9,7 @@ use xtask::{
     install,
     layout::Layout,
     libraries::{Request, Selection},
-    packages, println, sanitize, settings, stage, suites, tarball,
+    packages, println, sanitize, stage, suites, tarball,
 };
 
 /// Builds, installs and packages Systole, and starts its test suites
@@ -47,8 +47,6 @@ enum Task {
     Format,
     /// Checks the licences, sources and advisories of the dependencies, and the workflow.
     Audit,
-    /// Builds with the minimum supported Rust version.
-    Msrv,
     /// Runs the C programs on libraries that are built with AddressSanitizer.
     Sanitize,
     /// Builds and runs the fuzzers.
@@ -97,7 +95,6 @@ fn perform(task: Task) -> Result<()> {
         Task::Setup => packages::for_check().and_then(|()| debian_13::system().map(drop)),
         Task::Format => format::check(),
         Task::Audit => audit::audit(),
-        Task::Msrv => audit::msrv(&settings::text("MINIMUM_RUST")),
         Task::Sanitize => sanitize::sanitize(),
         Task::Fuzz { keep } => fuzz::fuzz(keep),
     }

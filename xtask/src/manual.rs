@@ -135,7 +135,7 @@ impl CommentParts {
         }
         blocks.retain(|block| !block.is_empty());
         let (errors, mut paragraphs): (Vec<_>, Vec<_>) = blocks.into_iter().partition(|block| is_error(block));
-        let title = paragraphs.first().map(|text| first_sentence(text)).unwrap_or_default();
+        let title = paragraphs.first().map_or_default(|text| first_sentence(text));
         if paragraphs.first().is_some_and(|text| text.trim_end_matches('.') == title) && paragraphs.len() > 1 {
             paragraphs.remove(0);
         }
@@ -275,7 +275,7 @@ impl Writer<'_> {
             let lines: Vec<String> = one.source.lines().map(|line| format!("{}\n", escape_c_line(line))).collect();
             text.push_str(&format!(".PP\n{intro}.PP\n.nf\n.RS 4\n{}.RE\n.fi\n", lines.concat()));
         }
-        text.strip_prefix(".PP\n").map(str::to_owned).unwrap_or_default()
+        text.strip_prefix(".PP\n").map_or_default(str::to_owned)
     }
 
     /// Returns references to the functions that the comment names, and to the overview.

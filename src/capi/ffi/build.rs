@@ -1,4 +1,7 @@
 //! Compiles the C frames that exceptions of user functions may unwind.
+
+use sys_prerequisites as _; // its build script checks for the development packages
+
 fn main() {
     println!("cargo:rerun-if-changed=src/callback.c");
     println!("cargo:rerun-if-changed=src/frame.c");

@@ -1,6 +1,7 @@
 //! Generates Rust declarations for the parts of libknet.h that the wrapper uses.
 
 use std::path::PathBuf;
+use sys_prerequisites as _; // its build script checks for the development packages
 
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");

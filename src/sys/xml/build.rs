@@ -2,6 +2,7 @@
 //! receives libxslt's variable arguments.
 
 use std::{path::PathBuf, process::Command};
+use sys_prerequisites as _; // its build script checks for the development packages
 
 const HEADERS: &str = "#include <libxml/parser.h>\n#include <libxml/relaxng.h>\n#include <libxml/xmlIO.h>\n\
     #include <libxml/globals.h>\n#include <libxml/xpath.h>\n\

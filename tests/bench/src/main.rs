@@ -96,7 +96,7 @@ impl Choice {
         if self.only.is_some_and(|only| only != part) {
             return Ok(None);
         }
-        let name = part.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default();
+        let name = part.to_possible_value().map_or_default(|value| value.get_name().to_owned());
         let name = if figure.is_empty() { name } else { format!("{name}-{figure}") };
         println!("measuring: {name}");
         let table = match part {

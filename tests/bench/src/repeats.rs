@@ -178,7 +178,7 @@ impl Plan {
                 Some((time, recovery)) => {
                     await_resources(&cluster, self.resources)?;
                     let memory_kib = pacemaker_memory_kib(&cluster)?;
-                    let others = recovery.map(|time| format!(", all resources {time:.2?}")).unwrap_or_default();
+                    let others = recovery.map_or_default(|time| format!(", all resources {time:.2?}"));
                     println!("{place}: {time:.2?}{others}, pacemaker's daemons use up to {memory_kib} KiB");
                     rounds.push(Round { time, timeouts, recovery, memory_kib });
                 }

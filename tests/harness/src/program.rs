@@ -68,7 +68,6 @@ pub struct Program {
 
 impl Program {
     /// Lists or runs tests, as the command line asks.
-    #[must_use]
     pub fn run(&self, tests: Result<Vec<Test>>) -> ExitCode {
         xtask::exit_code(tests.and_then(|tests| self.run_with(Arguments::from_args(), tests)))
     }

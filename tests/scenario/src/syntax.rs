@@ -192,7 +192,7 @@ impl<T: Syntax> Syntax for Option<T> {
     }
 
     fn write(&self) -> String {
-        self.as_ref().map(T::write).unwrap_or_default()
+        self.as_ref().map_or_default(T::write)
     }
 }
 

@@ -43,13 +43,13 @@ impl<T> Slot<T> {
             u64::from(check) << 32
         };
         let occupy = |state: u64| (state & USAGE == 0).then(|| next_check(state) | OCCUPIED);
-        self.state.fetch_update(SeqCst, SeqCst, occupy).ok().map(next_check)
+        self.state.try_update(SeqCst, SeqCst, occupy).ok().map(next_check)
     }
 
     /// Returns the object if the slot is live for this handle and `action` returns true. The object stays meanwhile.
     fn visit(&self, handle: u64, action: impl FnOnce() -> bool) -> Option<Arc<T>> {
         let enter = |state: u64| (state >> 32 == handle >> 32 && state & LIVE != 0).then(|| state + ONE_VISIT);
-        self.state.fetch_update(SeqCst, SeqCst, enter).ok()?;
+        self.state.try_update(SeqCst, SeqCst, enter).ok()?;
 
         let pointer = self.object.load(SeqCst);
         // SAFETY: the slot was live when this visit began, and keeps its reference until the last visit has ended

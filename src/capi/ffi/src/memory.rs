@@ -49,7 +49,7 @@ impl Allocator {
         let Some(bits) = bits_for(layout.size()).filter(|_| layout.align() <= BLOCK_SIZE) else { return null_mut() };
         let claim = |first: &u32| {
             let wanted = bits << first;
-            self.used.fetch_update(SeqCst, SeqCst, |used| (used & wanted == 0).then_some(used | wanted)).is_ok()
+            self.used.try_update(SeqCst, SeqCst, |used| (used & wanted == 0).then_some(used | wanted)).is_ok()
         };
         let first = (0..=bits.leading_zeros()).find(claim);
         first.map_or(null_mut(), |first| self.start().wrapping_add(first as usize * BLOCK_SIZE))

@@ -123,13 +123,13 @@ impl Cfg {
         let reply =
             self.connection.request_into(NumberRequest::new(request::NODE_ADDRESSES, nodeid).as_bytes(), &mut reply)?;
         let head = decode::<AddressesReply>(reply)?;
-        let addresses = reply[size_of::<AddressesReply>()..].chunks_exact(ADDRESS_LEN);
-        let of_family = |bytes: &[u8]| match head.family as i32 {
+        let (addresses, _) = reply[size_of::<AddressesReply>()..].as_chunks();
+        let of_family = |bytes: &[u8; ADDRESS_LEN]| match head.family as i32 {
             libc::AF_INET => decode::<[u8; 4]>(bytes).map(|bytes| Ipv4Addr::from(bytes).into()),
             libc::AF_INET6 => decode::<[u8; 16]>(bytes).map(|bytes| Ipv6Addr::from(bytes).into()),
             _ => Err(CsError::Library),
         };
-        addresses.take(head.count as usize).map(of_family).collect()
+        addresses.iter().take(head.count as usize).map(of_family).collect()
     }
 
     /// Returns the local node's id.

@@ -79,7 +79,7 @@ fn read_node_list(map: &Cmap<()>) -> Vec<Host> {
 /// Returns the nodes in corosync's node list. Names may be empty. The list is empty if corosync's map can't be read.
 #[must_use]
 pub fn configured_nodes(log: Log<'_>) -> Vec<Host> {
-    connect_to_map(log).map(|map| read_node_list(&map)).unwrap_or_default()
+    connect_to_map(log).map_or_default(|map| read_node_list(&map))
 }
 
 /// Returns the cluster's name in corosync's configuration.

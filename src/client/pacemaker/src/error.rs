@@ -65,7 +65,7 @@ impl Error {
 
 /// An error as Pacemaker's tools report it: a code, which also gives the exit status, and a cause.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{code}{}", .cause.as_ref().map(|cause| format!(": {cause}")).unwrap_or_default())]
+#[error("{code}{}", .cause.as_ref().map_or_default(|cause| format!(": {cause}")))]
 pub struct RequestError {
     /// The reason as a number.
     pub code: Code,

@@ -85,8 +85,8 @@ impl Blackbox {
         let (words, write, read) = (self.geometry.words(), self.write_position(), 0);
         let ring = [words, write, read, RING_VERSION, words + write + read + RING_VERSION];
         let mut header = [0; HEADER_SIZE];
-        for (bytes, word) in header.chunks_exact_mut(4).zip(FILE_MAGIC.into_iter().chain(ring)) {
-            bytes.copy_from_slice(&word.to_ne_bytes());
+        for (bytes, word) in header.as_chunks_mut().0.iter_mut().zip(FILE_MAGIC.into_iter().chain(ring)) {
+            *bytes = word.to_ne_bytes();
         }
         header
     }

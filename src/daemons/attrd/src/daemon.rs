@@ -464,7 +464,7 @@ impl Service for Daemon {
     fn handle_request(self: &Rc<Daemon>, request: sys_pacemaker_daemon::Request) {
         let sys_pacemaker_daemon::Request { client, header, size, message } = request;
         let (id, flags) = header.unwrap_or((0, Flags::CLIENT_RESPONSE));
-        let user = self.connections.peer(client).map(|peer| peer.user.clone()).unwrap_or_default();
+        let user = self.connections.peer(client).map_or_default(|peer| peer.user.clone());
         let is_awaited = flags.contains(Flags::CLIENT_RESPONSE);
         let request = |message| Request { client, user, id, is_awaited, message, size };
         if let Ok(message) = message {

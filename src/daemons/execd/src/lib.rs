@@ -47,7 +47,6 @@ impl Kind {
 }
 
 /// Runs a daemon with this process's command line.
-#[must_use]
 pub fn run(kind: Kind) -> ExitCode {
     sys_os::abort_on_panic(kind.name());
     if let Some(code) = (kind == Kind::Remote).then(remote::container::start_daemon).flatten() {

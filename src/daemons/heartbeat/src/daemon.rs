@@ -193,7 +193,7 @@ impl Daemon {
                 }
             }
             Action::ReadGroups => {
-                let groups = self.scripts.as_mut().map(Scripts::groups).unwrap_or_default();
+                let groups = self.scripts.as_mut().map_or_default(Scripts::groups);
                 self.handle_input(Input::Groups(groups));
             }
             Action::Run(script) => {
@@ -246,7 +246,7 @@ impl Daemon {
     /// Returns the variables that scripts, plugins and child programs expect.
     fn environment(&self) -> Vec<(String, String)> {
         let (config, logging) = (&self.config, &self.config.logging);
-        let file = |path: Option<&Path>| path.map(|path| path.display().to_string()).unwrap_or_default();
+        let file = |path: Option<&Path>| path.map_or_default(|path| path.display().to_string());
         let facility = logging.facility.and(config.parameter("logfacility"));
         let own = [
             ("HA_CURHOST", self.node.to_string()),

@@ -76,7 +76,7 @@ pub(crate) async fn read_settings(logger: &Logger) -> Option<bool> {
             logger.log(Level::Warning, FUNCTION, &text);
         }
     }
-    let debug = map.get(b"logging.debug", SETTING_MAX).ok().map(|got| got.value).unwrap_or_default();
+    let debug = map.get(b"logging.debug", SETTING_MAX).ok().map_or_default(|got| got.value);
     Some(is_true(String::from_utf8_lossy(&debug).trim_end_matches('\0')))
 }
 

@@ -64,7 +64,7 @@ fn results_arrive_if_the_process_reaps_or_ignores_its_children() {
     };
     set(SigHandler::SigIgn);
     results();
-    assert_eq!(set(SigHandler::SigDfl), SigHandler::SigIgn, "it stays as the process set it");
+    std::assert_matches!(set(SigHandler::SigDfl), SigHandler::SigIgn, "it stays as the process set it");
 
     let done = AtomicBool::new(false);
     std::thread::scope(|scope| {

@@ -8,7 +8,7 @@ use nix::sys::socket::{
     AddressFamily, Backlog, SockFlag, SockType, accept4, bind, listen, setsockopt, socket, sockopt,
 };
 use std::io;
-use std::os::fd::{AsFd, AsRawFd, BorrowedFd, FromRawFd, OwnedFd};
+use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use std::os::unix::fs::PermissionsExt;
 
 /// A service's socket. Once it is dropped, new clients can't connect.
@@ -47,12 +47,8 @@ impl Server {
     /// Accepts the next client. Returns `None` if there is none.
     pub fn accept(&self) -> io::Result<Option<Handshake>> {
         let flags = SockFlag::SOCK_NONBLOCK | SockFlag::SOCK_CLOEXEC;
-        match accept4(self.socket.as_raw_fd(), flags) {
-            Ok(fd) => {
-                // SAFETY: a descriptor that accept4(2) just made and that has no other owner
-                let socket = unsafe { OwnedFd::from_raw_fd(fd) };
-                Ok(Some(Handshake::new(&self.service, self.transport, socket)?))
-            }
+        match accept4(&self.socket, flags) {
+            Ok(socket) => Ok(Some(Handshake::new(&self.service, self.transport, socket)?)),
             Err(Errno::EAGAIN | Errno::EINTR | Errno::ECONNABORTED) => Ok(None),
             Err(errno) => Err(errno.into()),
         }

@@ -11,6 +11,7 @@ use dbus::message::MessageType;
 use std::cell::Cell;
 use std::os::fd::{AsFd, BorrowedFd};
 use std::time::Duration;
+use sys_prerequisites as _; // its build script checks for the development packages
 
 const SYSTEMD: &str = "org.freedesktop.systemd1";
 const OBJECT: &str = "/org/freedesktop/systemd1";

@@ -36,7 +36,7 @@ fn content() -> impl Strategy<Value = String> {
 fn change() -> impl Strategy<Value = String> {
     let path = prop::collection::vec(key(), 0..3);
     (0..12, path, 0..4, key()).prop_map(|(kind, steps, position, (_, other_id, _))| {
-        let own_id = steps.last().map(|step| step.1.clone()).unwrap_or_default();
+        let own_id = steps.last().map_or_default(|step| step.1.clone());
         let path: String = steps.iter().flat_map(|(name, _, id)| ["/", name, id]).collect();
         let result = |id| format!("<change-result><a{id} v='new'/></change-result>");
         let (operation, end, content) = match kind {

@@ -77,7 +77,7 @@ fn find_providers(agent: Option<&str>) -> Result<Vec<String>, (Code, String)> {
     found.retain(|provider| agent.is_none_or(|agent| sys_agents::exists(Class::Ocf, provider, agent)));
 
     if found.is_empty() {
-        let agent = agent.map(|agent| format!(" for {agent}")).unwrap_or_default();
+        let agent = agent.map_or_default(|agent| format!(" for {agent}"));
         return Err((Code::new(Errno::ENXIO as i32), format!("No OCF providers found{agent}")));
     }
     Ok(found)
@@ -90,7 +90,7 @@ fn find_agents(standard: &str, provider: Option<&str>) -> Result<Vec<String>, (C
     };
 
     if found.is_empty() {
-        let provider = provider.map(|provider| format!(" and provider '{provider}'")).unwrap_or_default();
+        let provider = provider.map_or_default(|provider| format!(" and provider '{provider}'"));
         return Err((Code::new(ERR_GENERIC), format!("No agents found for standard '{standard}'{provider}")));
     }
     Ok(found)

@@ -169,8 +169,7 @@ fn open_file(path: &Path, release: Release) -> Result<Cib, RequestError> {
         return Ok(Cib::File(Box::new(file), Box::new(schemas)));
     }
     // a pipe cannot be read again
-    let origin =
-        path.is_file().then(|| Origin::read(path).ok()).flatten().map(|(_, origin)| origin).unwrap_or_default();
+    let origin = path.is_file().then(|| Origin::read(path).ok()).flatten().map_or_default(|(_, origin)| origin);
     let faults = origin.validate(file.cib().document(), &schemas).err().unwrap_or_default();
     Err(refuse(CibError::Schema, faults.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")))
 }

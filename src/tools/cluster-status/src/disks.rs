@@ -202,7 +202,7 @@ fn devices_in(configuration: &Variables) -> Vec<String> {
 fn timeouts_in(header: &[u8]) -> Option<[u32; 2]> {
     let [watchdog, msgwait] =
         SBD_TIMEOUT_OFFSETS.map(|offset| header.get(offset..)?.first_chunk().copied().map(u32::from_be_bytes));
-    Some([watchdog?, msgwait?]).filter(|_| header.starts_with(SBD_MARK))
+    header.starts_with(SBD_MARK).then_some([watchdog?, msgwait?])
 }
 
 /// Returns the resources and volumes for which the handler has left a file.

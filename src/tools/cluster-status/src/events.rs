@@ -193,7 +193,7 @@ impl Event {
 impl fmt::Display for Event {
     fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
         let text = |field: &Option<String>| field.clone().unwrap_or_default();
-        let suffix = |reason: &Option<String>| reason.as_ref().map(|text| format!(": {text}")).unwrap_or_default();
+        let suffix = |reason: &Option<String>| reason.as_ref().map_or_default(|text| format!(": {text}"));
         match self {
             Event::Connection { state } => write!(to, "the connection to pacemaker on this node is {state}"),
             Event::Membership { node, state } => write!(to, "{node} is {state}"),

@@ -225,7 +225,7 @@ impl Writer {
         let mut options = File::options();
         let mut file =
             options.read(true).append(true).create(true).mode(0o640).custom_flags(libc::O_NOFOLLOW).open(path)?;
-        let (length, mut last) = (file.metadata()?.len(), [b'\n']);
+        let (length, mut last) = (file.metadata()?.len(), *b"\n");
         file.read_at(&mut last, length.saturating_sub(1))?;
         let text = match (length, last) {
             (0, _) => Journal::header() + lines,

@@ -117,7 +117,7 @@ impl Lines {
             self.add(&format!(
                 "  {}{}",
                 disruption.describe(),
-                reason.map(|reason| format!(", because {reason}")).unwrap_or_default()
+                reason.map_or_default(|reason| format!(", because {reason}"))
             ));
             disruption.causes.iter().for_each(|edit| self.add(&format!("    cause: {edit}")));
         }
@@ -169,8 +169,7 @@ impl Terminal {
         report.verdict.planned.iter().for_each(|change| lines.add(&format!("  next: {change}")));
         lines.section("Failures");
         for failure in &report.failures {
-            let before =
-                format!("  {} {} on {}: ", failure.at.map(time).unwrap_or_default(), failure.operation, failure.node);
+            let before = format!("  {} {} on {}: ", failure.at.map_or_default(time), failure.operation, failure.node);
             let reason = if failure.reason.is_empty() { String::new() } else { format!(": {}", failure.reason) };
             lines.add_pieces(&[(PLAIN, &before), (RED, failure.result), (PLAIN, &reason)]);
         }

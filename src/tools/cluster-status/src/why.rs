@@ -127,7 +127,7 @@ impl Why {
             }
             (recorded, remarks)
         };
-        let (recorded, remarks) = stored.map(ask_journal).unwrap_or_default();
+        let (recorded, remarks) = stored.map_or_default(ask_journal);
 
         match (of_node, recorded) {
             (Some(of_node), None) if present.is_none() || of_node.node.is_some() => Ok(self.add_decision(of_node)),
@@ -283,7 +283,7 @@ impl Why {
         let since = attempts.take_while(|entry| entry.state != State::Done);
         let mut failed = since.filter(|entry| entry.state == State::Failed);
         let state = failed.next().map_or_else(String::new, |last| {
-            let error = describe_fence_failure(&last.result).map(|error| format!(": '{error}'")).unwrap_or_default();
+            let error = describe_fence_failure(&last.result).map_or_default(|error| format!(": '{error}'"));
             format!(", which has failed {}{error}", count(1 + failed.count(), "time"))
         });
         let subject = format!("{}{}", if *is_partial { "An instance of " } else { "" }, self.resource);

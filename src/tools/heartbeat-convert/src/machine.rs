@@ -24,7 +24,7 @@ impl Machine {
 
 impl System for Machine {
     fn host_name(&self) -> String {
-        nix::sys::utsname::uname().map(|names| names.nodename().to_string_lossy().into()).unwrap_or_default()
+        nix::sys::utsname::uname().map_or_default(|names| names.nodename().to_string_lossy().into())
     }
 
     fn addresses(&self, interface: &str) -> Vec<IpAddr> {

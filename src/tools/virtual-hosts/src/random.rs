@@ -2,7 +2,7 @@
 
 use rand_xoshiro::{
     Xoshiro256PlusPlus,
-    rand_core::{RngCore, SeedableRng},
+    rand_core::{Rng, SeedableRng},
 };
 
 /// A generator. The same seed gives the same numbers on every machine.

@@ -99,7 +99,8 @@ impl Reader<'_> {
         Ok(match source {
             syn::Type::Path(path) => self.named(module, arguments, &path.path)?,
             syn::Type::Ptr(pointer) => {
-                Type::Pointer { target: inner(&pointer.elem)?, is_const: Some(pointer.mutability.is_none()) }
+                let is_const = matches!(pointer.mutability, syn::PointerMutability::Const(_));
+                Type::Pointer { target: inner(&pointer.elem)?, is_const: Some(is_const) }
             }
             syn::Type::Reference(reference) => {
                 Type::Pointer { target: inner(&reference.elem)?, is_const: Some(reference.mutability.is_none()) }
@@ -108,7 +109,7 @@ impl Reader<'_> {
                 Some(length) => Type::Array { element: inner(&array.elem)?, length },
                 None => Type::Foreign("an array of unknown length".to_owned()),
             },
-            syn::Type::BareFn(function) if function.abi.is_some() => {
+            syn::Type::FnPtr(function) if function.abi.is_some() => {
                 let parameters = function.inputs.iter().map(|input| &input.ty);
                 self.function(module, arguments, parameters, &function.output, function.variadic.is_some())?
             }

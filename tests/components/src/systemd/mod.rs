@@ -47,7 +47,7 @@ pub fn serve(calls: &str) {
         ) {
             continue;
         }
-        let object = message.path().map(|path| path.to_string()).unwrap_or_default();
+        let object = message.path().map_or_default(|path| path.to_string());
         writeln!(calls, "{member} {object} {first} {second}").expect("the file");
         if let Some(reply) = handle_call(&message, &member, &object, &first, &second, &mut states) {
             // The caller may have ended.

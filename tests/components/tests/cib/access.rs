@@ -149,7 +149,7 @@ fn users_can_read_and_change_the_same_as_in_the_reference() {
         let query = cibadmin(&file).arg("--query").output().expect("a program that is there");
         let readable = start_cib.readable_by(&access).expect("rules that cost little");
         let reference = String::from_utf8(query.stdout).expect("UTF-8");
-        assert_eq!(readable.as_ref().map(text).unwrap_or_default(), reference, "{permissions:#?}");
+        assert_eq!(readable.as_ref().map_or_default(text), reference, "{permissions:#?}");
         partly += usize::from(!reference.is_empty() && reference != text(&start_cib));
 
         for _ in 0..REQUESTS {
@@ -169,7 +169,7 @@ fn users_can_read_and_change_the_same_as_in_the_reference() {
                 Err(_) => 1,
             };
             let answer = outcome.as_ref().err().and_then(|failure| failure.answer.as_ref());
-            let answer = answer.map(|answer| answer.text(answer.root(), Form::Formatted)).unwrap_or_default();
+            let answer = answer.map_or_default(|answer| answer.text(answer.root(), Form::Formatted));
             assert_eq!(answer, String::from_utf8_lossy(&reference.stdout), "{test_request:?}\n{permissions:#?}");
             with_failed_update += usize::from(!answer.is_empty() && status == 4);
             assert_eq!(

@@ -50,7 +50,7 @@ pub(super) fn set_up(cluster: &mut Cluster) -> Result<(), String> {
 
 /// Returns the output of `corosync-quorumtool -s` on a host. Empty if the tool cannot be run.
 fn quorum_status(cluster: &Cluster, host: usize) -> String {
-    cluster.run(host, SHORT_TIMEOUT, &["corosync-quorumtool", "-s"]).map(|output| output.stdout).unwrap_or_default()
+    cluster.run(host, SHORT_TIMEOUT, &["corosync-quorumtool", "-s"]).map_or_default(|output| output.stdout)
 }
 
 /// Cuts the two members off from each other. Only `n1` must stay quorate, because `ffsplit` favours the lowest node id.

@@ -38,7 +38,7 @@ pub(super) fn await_status(cluster: &Cluster, expected: &[&str]) -> Result<(), S
     let holds = |cluster: &Cluster| {
         let shown = |host: usize| cluster.run(host, SHORT_TIMEOUT, &["crm_mon", "-1", "-n", "-f"]);
         let online = members(cluster).into_iter().find(|host| cluster.has_power(*host));
-        let output = online.and_then(|host| shown(host).ok()).map(|output| output.stdout).unwrap_or_default();
+        let output = online.and_then(|host| shown(host).ok()).map_or_default(|output| output.stdout);
         expected.iter().all(|text| output.contains(text))
     };
     cluster.wait_until(TIMEOUT, &format!("crm_mon shows {expected:?}"), holds)
@@ -115,7 +115,7 @@ pub(super) fn check_remote_tools(cluster: &mut Cluster) -> Result<(), String> {
     }
     cluster.wait_until(TIMEOUT, "both attributes of the remote node in the CIB", |cluster| {
         let query = ["cibadmin", "--query", "--xpath", "//node_state[@id='far']/transient_attributes"];
-        let output = cluster.run(0, SHORT_TIMEOUT, &query).map(|output| output.stdout).unwrap_or_default();
+        let output = cluster.run(0, SHORT_TIMEOUT, &query).map_or_default(|output| output.stdout);
         output.contains("value=\"red\"") && output.contains("value=\"3\"")
     })
 }

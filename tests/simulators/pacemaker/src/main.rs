@@ -50,7 +50,7 @@ fn run_clusters((kind, argument, name): (Kind, &str, &str), from: &str, seeds: &
     });
 
     for seed in failed.into_inner().ok()?.into_values().take(SHRUNK_MAX) {
-        save_shrunk(seed, kind, argument);
+        let _ = save_shrunk(seed, kind, argument); // the run has failed anyway
     }
     status
 }

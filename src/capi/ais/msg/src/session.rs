@@ -18,7 +18,7 @@ fn deliver(callbacks: &SaMsgCallbacksT, event: Event) {
         (Event::QueueGroup { name, group, members }, _, Some(callback)) => {
             let name = SaNameT::from(&name);
             let group = group.map_err(convert_error);
-            let mut queues = group.as_ref().map(list_members).unwrap_or_default();
+            let mut queues = group.as_ref().map_or_default(list_members);
             let buffer = SaMsgQueueGroupNotificationBufferT {
                 numberOfItems: queues.len() as u32,
                 notification: queues.as_mut_ptr(),

@@ -76,7 +76,14 @@ impl Source {
         Source::add(Box::new(call), |data| {
             // SAFETY: g_unix_fd_add_full(): the source owns the data until `free_callback`
             unsafe {
-                glib_sys::g_unix_fd_add_full(priority, fd, condition, Some(on_descriptor), data, Some(free_callback))
+                glib_unix_sys::g_unix_fd_add_full(
+                    priority,
+                    fd,
+                    condition,
+                    Some(on_descriptor),
+                    data,
+                    Some(free_callback),
+                )
             }
         })
     }

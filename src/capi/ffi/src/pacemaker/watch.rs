@@ -43,7 +43,7 @@ impl Watch {
         let free_source = c_callback!(free_source, fn(gpointer));
         // SAFETY: g_unix_fd_add_full(): the data lives until `free_source`, which the source calls once
         let source = unsafe {
-            glib_sys::g_unix_fd_add_full(priority, fd, conditions, Some(on_event), data.cast(), Some(free_source))
+            glib_unix_sys::g_unix_fd_add_full(priority, fd, conditions, Some(on_event), data.cast(), Some(free_source))
         };
         Watch { source, live }
     }

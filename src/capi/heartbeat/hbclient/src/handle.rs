@@ -133,7 +133,7 @@ impl Handle {
 
     /// Returns a value from the last sign-on, or the type's default before the first.
     pub(crate) fn setting<T: Default>(&self, read: impl FnOnce(&Settings) -> T) -> T {
-        self.settings.borrow().as_ref().map(read).unwrap_or_default()
+        self.settings.borrow().as_ref().map_or_default(read)
     }
 
     /// Signs on over a new connection. Ends the previous one first.

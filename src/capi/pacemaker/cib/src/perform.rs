@@ -58,7 +58,7 @@ fn access(cib: &Document, user: Option<&str>) -> Option<Access> {
 
 /// Logs the recorded ACL decisions at trace level and clears them.
 pub(crate) fn trace_decisions(access: Option<&Access>) {
-    for (function, text) in access.map(Access::take_decisions).unwrap_or_default() {
+    for (function, text) in access.map_or_default(Access::take_decisions) {
         capi_ffi::pacemaker::log_line_of(Level::Trace, function, c"acl.c", &text);
     }
 }

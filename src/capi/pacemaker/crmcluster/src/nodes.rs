@@ -99,7 +99,7 @@ pub(crate) fn reap(id: u32, name: Option<&str>) -> usize {
     let count = Table::Cluster.remove(|peer| is_meant(peer) && !is_active(peer));
     if count > 0 {
         let plural = if count == 1 { "" } else { "s" };
-        let name = name.map(|name| format!(" and/or uname={name}")).unwrap_or_default();
+        let name = name.map_or_default(|name| format!(" and/or uname={name}"));
         log!(Notice, c"reap_crm_member", "Purged {count} peer{plural} with id={id}{name} from the membership cache");
     }
     count

@@ -13,7 +13,7 @@ pub enum Error {
     #[error(transparent)]
     Connection(#[from] crate::error::Error),
     /// The fencer has refused the request, or a fence agent has failed.
-    #[error("{}{}", code_of(.0), .0.reason.as_ref().map(|reason| format!(" ({reason})")).unwrap_or_default())]
+    #[error("{}{}", code_of(.0), .0.reason.as_ref().map_or_default(|reason| format!(" ({reason})")))]
     Failed(Outcome),
     /// The fencer has got an order, but has not reported its end in time. The fencing may still go on.
     #[error("the fencer has reported no result in time")]

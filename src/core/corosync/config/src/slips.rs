@@ -125,7 +125,7 @@ struct Slips<'a> {
 impl Slips<'_> {
     fn warn(&mut self, line: usize, problem: &str, advice: Option<&str>) {
         if self.warnings.len() < WARNINGS_MAX {
-            let advice = advice.map(|advice| format!(". {advice}")).unwrap_or_default();
+            let advice = advice.map_or_default(|advice| format!(". {advice}"));
             self.warnings.push(format!("{problem} ({}:{line}){advice}", self.file));
         }
     }

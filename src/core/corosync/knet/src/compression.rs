@@ -211,7 +211,8 @@ fn decompress_into(model: Model, data: &[u8], out: &mut [u8]) -> Option<usize> {
         Model::Lzo2 => lzokay::decompress::decompress(data, out).ok(),
         Model::Lzma => {
             let mut stream = XzReader::new_mem_limit(data, false, LZMA_MEMORY);
-            io::copy(&mut stream, &mut &mut *out).ok()?.try_into().ok()
+            let mut rest = out;
+            io::copy(&mut stream, &mut rest).ok()?.try_into().ok()
         }
         Model::Bzip2 => {
             let mut stream = BzDecompress::new(false);

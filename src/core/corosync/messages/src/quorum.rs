@@ -159,7 +159,7 @@ pub fn nodes<T>(event: &[u8], counts: &[u32]) -> Option<Vec<Vec<u32>>> {
     let mut lists = Vec::new();
     for &count in counts {
         let (list, after) = rest.split_at_checked(usize::try_from(count).ok()?.checked_mul(4)?)?;
-        lists.push(list.chunks_exact(4).map(|id| u32::from_ne_bytes([id[0], id[1], id[2], id[3]])).collect());
+        lists.push(list.as_chunks().0.iter().copied().map(u32::from_ne_bytes).collect());
         rest = after;
     }
     Some(lists)

@@ -118,7 +118,7 @@ fn action_lines(actions: &[Action], quote: char, is_new: bool) -> String {
     let (unit, width) = if is_new { ("s", 0) } else { ("", 14) };
     let line = |(name, timeout, interval): &Action| {
         let name = format!("{quote}{name}{quote}");
-        let interval = interval.map(|interval| format!(" interval={quote}{interval}{unit}{quote}")).unwrap_or_default();
+        let interval = interval.map_or_default(|interval| format!(" interval={quote}{interval}{unit}{quote}"));
         format!("    <action name={name:<width$} timeout={quote}{timeout}{unit}{quote}{interval} />\n")
     };
     actions.iter().map(line).collect()

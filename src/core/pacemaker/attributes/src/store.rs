@@ -119,10 +119,10 @@ impl Attributes {
     /// writes the differences.
     pub fn handle_status(&mut self, values: Option<&Document>, nodes: Option<&Document>, now: Now) {
         self.outbox.end_read();
-        self.nodes.set_states(nodes.map(cib::nodes_in).unwrap_or_default());
+        self.nodes.set_states(nodes.map_or_default(cib::nodes_in));
         // a node that was lost starts without values, also if its daemon crashes at once
         self.former.retain(|_, former| !self.nodes.is_lost(former.id));
-        let stored = values.map(cib::stored_in).unwrap_or_default();
+        let stored = values.map_or_default(cib::stored_in);
         for (name, value) in self.table.values_mut() {
             let pairs = self.nodes.id_of(&value.host, value.is_remote).and_then(|id| stored.get(id.as_str()));
             let pair = pairs.and_then(|pairs| pairs.get(name.as_str()));

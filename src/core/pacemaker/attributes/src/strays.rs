@@ -42,7 +42,7 @@ impl Strays {
 
     /// Returns the names to remove now.
     pub(crate) fn take_due(&mut self, now: Duration) -> Vec<String> {
-        let mut names = self.found.take_if(|(due, _)| *due <= now).map(|(_, names)| names).unwrap_or_default();
+        let mut names = self.found.take_if(|(due, _)| *due <= now).map_or_default(|(_, names)| names);
         names.retain(|name| self.direct_size <= DIRECT_MAX && !self.direct.contains(name));
         names
     }

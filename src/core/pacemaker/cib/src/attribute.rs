@@ -35,7 +35,7 @@ fn query(store: &mut impl Store, xpath: String, user: Option<String>) -> Result<
 
 /// Returns the condition that a field has a value; nothing without a value.
 fn having(field: &str, value: Option<&str>) -> String {
-    value.map(|value| format!("[@{field}={}]", XPath::literal(value))).unwrap_or_default()
+    value.map_or_default(|value| format!("[@{field}={}]", XPath::literal(value)))
 }
 
 /// A node that can have attributes.
@@ -285,7 +285,7 @@ impl Location {
         self.change(store, Command::new(Operation::Delete, options), data)?;
         let kind = if self.node.is_some() { "attribute" } else { "option" };
         let [set, name] = [("set", &self.set), ("name", &self.name)]
-            .map(|(word, text)| text.as_ref().map(|text| format!(" {word}={text}")).unwrap_or_default());
+            .map(|(word, text)| text.as_ref().map_or_default(|text| format!(" {word}={text}")));
         Ok(format!("Deleted {} {kind}: id={}{set}{name}", self.section, found.unwrap_or(NULL)))
     }
 
@@ -297,7 +297,7 @@ impl Location {
 
     /// Returns the id of the set for a new attribute.
     fn default_set(&self) -> Result<String, CibError> {
-        let kind = self.set_type.as_ref().map(|kind| format!("-{kind}")).unwrap_or_default();
+        let kind = self.set_type.as_ref().map_or_default(|kind| format!("-{kind}"));
         Ok(match self.scope() {
             Scope::Cluster => "cib-bootstrap-options".to_owned(),
             Scope::Tickets => "status-tickets".to_owned(),

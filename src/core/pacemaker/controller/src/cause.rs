@@ -62,5 +62,5 @@ impl Cause {
 fn version_after(message: &Document, change: Element) -> Version {
     let versions = message.parent(change).and_then(|patchset| message.child(patchset, Some("version")));
     let target = versions.and_then(|versions| message.child(versions, Some("target")));
-    target.map(|target| Version::of(message, target, Version::default())).unwrap_or_default()
+    target.map_or_default(|target| Version::of(message, target, Version::default()))
 }

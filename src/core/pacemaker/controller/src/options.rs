@@ -128,7 +128,7 @@ impl Options {
             integration_timeout: timeout("join-integration-timeout"),
             finalization_timeout: timeout("join-finalization-timeout"),
             delay: time(value("transition-delay")),
-            network_delay: of_scheduler("cluster-delay").map(time).unwrap_or_default(),
+            network_delay: of_scheduler("cluster-delay").map_or_default(time),
             load_threshold: f64::from(parse_count(value("load-threshold"))) / 100.0,
             jobs_max: parse_count(value("node-action-limit")),
             fencing_attempts_max: parse_score(value("stonith-max-attempts")).unsigned_abs(),

@@ -21,7 +21,7 @@ pub fn changed_parameters(
 ) -> Vec<(String, &'static str)> {
     let release = status.input.release;
     let mut device = Device::new(device_of(status, rsc, None), release, &mut Vec::new());
-    device.features = agent.map(Features::described_by).unwrap_or_default();
+    device.features = agent.map_or_default(Features::described_by);
     let id = &device.definition.id;
     let mut changes = Vec::new();
 

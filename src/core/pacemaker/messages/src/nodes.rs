@@ -79,7 +79,7 @@ impl KnownNode {
     /// Reads the answer to [`describe`].
     #[must_use]
     pub fn described_in(answer: &Document) -> KnownNode {
-        data_in(answer).map(|node| KnownNode::read(answer, node)).unwrap_or_default()
+        data_in(answer).map_or_default(|node| KnownNode::read(answer, node))
     }
 
     /// Reads the answer to [`list`].

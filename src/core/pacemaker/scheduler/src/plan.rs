@@ -210,7 +210,7 @@ impl Plan {
                 })
         });
         let lines = pending.map(|(id, action)| {
-            let node = action.node.map(|node| format!("\ton {}", status[node].name)).unwrap_or_default();
+            let node = action.node.map_or_default(|node| format!("\ton {}", status[node].name));
             format!("Action {}: {}{node}", id.number(), action.key_text(status))
         });
         lines.collect()

@@ -69,7 +69,7 @@ impl Status {
             return false;
         }
 
-        let place = node.map(|node| format!(" on {}", self[node].name)).unwrap_or_default();
+        let place = node.map_or_default(|node| format!(" on {}", self[node].name));
         let subject = format!("{}{place}", self[rsc].id);
         self.options.safeguards.apply(departure, subject, |line| {
             if self.input.time_text.is_some() {

@@ -11,7 +11,7 @@ pub(crate) struct RankIndex {
 impl RankIndex {
     /// Creates an index in which all are counted.
     pub(crate) fn new(length: usize) -> RankIndex {
-        let sums = (0..=length).map(|index| index & index.wrapping_neg()).collect();
+        let sums = (0..=length).map(usize::isolate_lowest_one).collect();
         RankIndex { sums, counts: vec![true; length] }
     }
 
@@ -33,7 +33,7 @@ impl RankIndex {
         let mut index = index + 1;
         while index < self.sums.len() {
             self.sums[index] -= 1;
-            index += index & index.wrapping_neg();
+            index += index.isolate_lowest_one();
         }
     }
 

@@ -35,7 +35,7 @@ fn fetch() -> Result<(), Box<dyn Error + Send + Sync>> {
         Ok(reply.output())
     };
     let answer = ask()?;
-    let files = answer.as_ref().map(files_in).unwrap_or_default();
+    let files = answer.as_ref().map_or_default(files_in);
     let folder = fetched_schema_folder();
     let write = || {
         fs::create_dir_all(&folder)?;

@@ -158,7 +158,7 @@ fn render_failures(report: &Report) -> Markup {
                 th scope="row" { (render_text(&failure.operation)) }
                 td { (render_text(&failure.node)) }
                 td { (render_badge(failure.result, Tone::Bad)) " " (render_text(&failure.reason)) }
-                td.time { (failure.at.map(time).unwrap_or_default()) }
+                td.time { (failure.at.map_or_default(time)) }
             }
         }
     };

@@ -117,8 +117,7 @@ impl Host for LocalHost {
         environment.extend(
             query.variables.iter().map(|(name, value)| (OsStr::from_bytes(name), Some(OsStr::from_bytes(value)))),
         );
-        let mut arguments =
-            query.sandbox.as_ref().map(|visible| sandbox::arguments(visible, &path)).unwrap_or_default();
+        let mut arguments = query.sandbox.as_ref().map_or_default(|visible| sandbox::arguments(visible, &path));
         arguments.extend(query.arguments.iter().map(OsString::from));
         let program = Program {
             path: if query.sandbox.is_some() { Path::new(sandbox::PROGRAM) } else { &path },

@@ -330,7 +330,7 @@ impl Arguments {
     ) -> Failure {
         let is_short = release.has(Change::RefusalsAreShort);
         let rejected = answer.as_ref().filter(|_| code == CibError::Schema);
-        let causes = rejected.map(|rejected| violations(rejected, output, release)).unwrap_or_default();
+        let causes = rejected.map_or_default(|rejected| violations(rejected, output, release));
         match rejected {
             Some(_) if !cib.is_live() && is_short => {}
             Some(rejected) if !cib.is_live() => {

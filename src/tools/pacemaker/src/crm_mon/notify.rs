@@ -57,7 +57,7 @@ impl Notifier {
         let description = match ExecStatus::of(status) {
             ExecStatus::Done if code != expected => ocf::describe_in(self.release, code),
             // a probe that found nothing is no news
-            ExecStatus::Done => Some("OK").filter(|_| code != ocf::NOT_RUNNING)?,
+            ExecStatus::Done => (code != ocf::NOT_RUNNING).then_some("OK")?,
             other => other.name_in(self.release),
         };
         self.run(

@@ -209,7 +209,7 @@ impl Run<'_> {
             markup.optional("rsc", resource).optional("provider", provider).begin("overrides");
         });
         for (name, value) in in_hash_order(&self.options.overrides) {
-            let owner = resource.map(|id| format!(" for '{id}'")).unwrap_or_default();
+            let owner = resource.map_or_default(|id| format!(" for '{id}'"));
             output.line(format_args!("Overriding the cluster configuration{owner} with '{name}' = '{value}'"));
             output.xml(|markup| {
                 markup
@@ -233,7 +233,7 @@ impl Run<'_> {
                 .end();
         });
         let [owner, provider, reason] = [(" for ", resource), (":", provider), (": ", outcome.reason.as_deref())]
-            .map(|(before, text)| text.map(|text| [before, text].concat()).unwrap_or_default());
+            .map(|(before, text)| text.map_or_default(|text| [before, text].concat()));
         let operation = format!("Operation {command}{owner} ({class}{provider}:{kind})");
         if status == ExecStatus::Done {
             output.remark(format_args!("{operation} returned {code} ({meaning}{reason})"));

@@ -174,7 +174,7 @@ impl<'a> Job<'a> {
         cib.change(operation, SECTION, data).map_err(refused)?;
         let names_set = self.options.set_name.is_some() || (slot.value.is_none() && value.is_some());
         let set = if names_set { format!(" set={}", slot.set) } else { String::new() };
-        let value = value.map(|value| format!(" value={value}")).unwrap_or_default();
+        let value = value.map_or_default(|value| format!(" value={value}"));
         self.output
             .remark(format_args!("{verb} '{}' option: id={}{set} name={}{value}", slot.owner, slot.id, slot.name));
         Ok(())

@@ -43,7 +43,7 @@ impl Job<'_> {
         let (status, node) = (self.status, self.node());
         let is_running =
             status.resources.active_nodes(rsc).iter().any(|active| node.is_none_or(|node| node == *active));
-        let place = node.map(|node| format!(" on host {}", status[node].name)).unwrap_or_default();
+        let place = node.map_or_default(|node| format!(" on host {}", status[node].name));
         self.output.line(format_args!(
             "Resource {} is {}running{place}",
             status[rsc].id,

@@ -31,7 +31,7 @@ fn entries() -> Vec<Entry> {
         }
         let mut parts = entry.split(' ').skip(1);
         found.push(Entry { pattern: parts.next().unwrap_or_default().to_owned(), kind: None });
-        let remark = entry.split_once('(').map(|(_, remark)| remark).unwrap_or_default();
+        let remark = entry.split_once('(').map_or_default(|(_, remark)| remark);
         let kind = TYPES.into_iter().find(|kind| remark.split([',', ')']).next() == Some(kind));
         found[group..].iter_mut().for_each(|entry| entry.kind = kind.or(entry.kind));
     }

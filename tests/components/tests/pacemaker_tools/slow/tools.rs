@@ -26,7 +26,7 @@ const TOOLS: &str = "attrd_updater cibadmin crm_attribute crm_diff crm_error crm
 fn boot(debian: u8) -> Option<Host> {
     let shared = Path::new(TEMPORARY).parent().expect("the target folder").to_owned();
     let system = (debian == 13).then(|| System { root: shared.join("debian-13"), shared });
-    let root = system.as_ref().map(|system| system.root.display().to_string()).unwrap_or_default();
+    let root = system.as_ref().map_or_default(|system| system.root.display().to_string());
     needs::has_namespaces_and(
         &[&format!("{root}/usr/sbin/pacemakerd"), &format!("{root}/bin/ip")],
         "pacemaker iproute2",

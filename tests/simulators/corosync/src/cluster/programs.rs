@@ -19,7 +19,7 @@ impl Cluster {
 
     /// Removes and returns the events so far, each with the index of its host.
     pub fn take_events(&mut self) -> Vec<(usize, HostEvent)> {
-        self.events.as_mut().map(std::mem::take).unwrap_or_default()
+        self.events.as_mut().map_or_default(std::mem::take)
     }
 
     /// Starts a process that will join a group. Returns `None` if its host does not run.

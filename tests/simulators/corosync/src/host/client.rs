@@ -151,10 +151,9 @@ pub(super) fn decode_event(event: &[u8]) -> Option<Cpg> {
     match header.id {
         response::CONFCHG => {
             let (head, rest) = ConfchgEvent::read_from_prefix(event).ok()?;
-            let addresses: Vec<Address> = rest
-                .chunks_exact(size_of::<Address>())
-                .filter_map(|chunk| Address::read_from_bytes(chunk).ok())
-                .collect();
+            let (chunks, _) = rest.as_chunks::<{ size_of::<Address>() }>();
+            let addresses: Vec<Address> =
+                chunks.iter().filter_map(|chunk| Address::read_from_bytes(chunk).ok()).collect();
             let (members, changes) = addresses.split_at_checked(head.members as usize)?;
             let (left, joined) = changes.split_at_checked(head.left as usize)?;
             let reasons = |list: &[Address]| list.iter().map(|a| (process(a), a.reason)).collect::<Vec<Reason>>();

@@ -119,6 +119,6 @@ impl Transport {
 
     /// Removes and returns the recorded log lines.
     pub fn take_lines(&mut self) -> Vec<String> {
-        self.interface.lines.as_mut().map(std::mem::take).unwrap_or_default()
+        self.interface.lines.as_mut().map_or_default(std::mem::take)
     }
 }

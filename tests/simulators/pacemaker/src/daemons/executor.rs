@@ -200,7 +200,7 @@ impl Cluster {
     /// Carries out the actions of a remote executor's relay. It has no clients.
     fn carry_out_for_relay(&mut self, node: usize) {
         let relay = self.nodes[node].executor.as_mut().and_then(|own| own.machine.relay());
-        for action in relay.map(core_executor::Relay::take_actions).unwrap_or_default() {
+        for action in relay.map_or_default(core_executor::Relay::take_actions) {
             match action {
                 RelayAction::Notify(to, message) => self.send_to_link(to, Segment::Event(Rc::new(message))),
                 RelayAction::StopListening => {

@@ -363,7 +363,7 @@ impl Cluster {
     fn start_process(&mut self, node: usize, id: RunId, agent: &Agent) {
         let parameter = |wanted: &str| {
             let found = agent.parameters.iter().find(|(name, _)| name == wanted);
-            found.map(|(_, value)| value.clone()).unwrap_or_default()
+            found.map_or_default(|(_, value)| value.clone())
         };
         let (action, target) = (parameter("action"), parameter("nodename"));
         let run = Run { node: self.nodes[node].name.clone(), device: agent.device.clone(), action, target };
@@ -371,8 +371,7 @@ impl Cluster {
         let (exit, duration) = match run.action.as_str() {
             "metadata" => (done(METADATA.to_owned()), Some((1, 50))),
             "list" => {
-                let targets =
-                    self.topology.device(&run.device).map(|device| device.targets.clone()).unwrap_or_default();
+                let targets = self.topology.device(&run.device).map_or_default(|device| device.targets.clone());
                 (done(targets.into_iter().collect::<Vec<_>>().join("\n")), Some((1, 50)))
             }
             "off" | "reboot" | "on" => {

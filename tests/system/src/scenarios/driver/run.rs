@@ -433,7 +433,7 @@ impl Run<'_> {
         for (node, cib) in &copies {
             watch.timeline.report(node, &format!("cib {:x}", checksum(cib.as_ref())))?;
         }
-        for [node, name, value] in copies.values().flatten().next().map(Cib::node_attributes).unwrap_or_default() {
+        for [node, name, value] in copies.values().flatten().next().map_or_default(Cib::node_attributes) {
             watch.timeline.report(node, &format!("attribute {name} {value}"))?;
         }
         Ok(())

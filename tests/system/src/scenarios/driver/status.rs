@@ -33,7 +33,7 @@ impl Status {
             };
             let value = |name: &str| {
                 let attribute = element.try_get_attribute(name).ok().flatten();
-                attribute.map(|found| found.value.into_owned()).unwrap_or_default()
+                attribute.map_or_default(|found| found.value.into_owned())
             };
             let host = Host::named(&value("name"));
             let snapshot = &mut status.snapshot;

@@ -166,7 +166,7 @@ impl Lab {
                 self.cluster.power_off(here);
                 let awaited = fill("HERE was lost, and its fencing has failed");
                 let result = self.cluster.wait_until(TIMEOUT.into(), &awaited, |_| {
-                    let text = self.why(there, "web").map(|answer| answer["text"].to_string()).unwrap_or_default();
+                    let text = self.why(there, "web").map_or_default(|answer| answer["text"].to_string());
                     text.contains("web has been down since") && text.contains(&awaited)
                 });
                 self.cluster.power.set_broken(false);

@@ -73,7 +73,7 @@ unsafe extern "C-unwind" fn crm_parse_agent_spec(
     // SAFETY: null or a string
     let Some(name) = unsafe { text(name) }.filter(|_| !places.contains(&null_mut())) else { return -libc::EINVAL };
     let name = AgentName::parse(&name);
-    let parts = name.map(|name| [Some(name.class), name.provider, Some(name.kind)]).unwrap_or_default();
+    let parts = name.map_or_default(|name| [Some(name.class), name.provider, Some(name.kind)]);
     for (place, part) in places.into_iter().zip(parts) {
         // SAFETY: a place for the result
         unsafe { set(place, part.map_or(null_mut(), malloc_text)) };

@@ -107,7 +107,7 @@ unsafe extern "C-unwind" fn pcmk_sort_nvpairs(list: *mut GSList) -> *mut GSList 
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_xml_attrs2nvpairs(element: Option<Node>) -> *mut GSList {
-    let attributes = element.map(Node::attributes).unwrap_or_default();
+    let attributes = element.map_or_default(Node::attributes);
     // SAFETY: a list of pairs
     attributes.iter().fold(null_mut(), |list, (name, value)| unsafe { prepend(list, name, Some(value)) })
 }

@@ -89,7 +89,7 @@ impl RuleData {
                 subject.is_location = true;
                 subject.parameters = strings_in(location.parameters);
                 subject.meta = strings_in(location.meta);
-                subject.captures = location.pattern.as_ref().map(|pattern| pattern.captures()).unwrap_or_default();
+                subject.captures = location.pattern.as_ref().map_or_default(|pattern| pattern.captures());
             }
             subject
         }

@@ -122,7 +122,7 @@ impl Components {
     }
 
     fn notify_trackers(&self, csi: &Name, local: &mut Local) {
-        let current = self.0.get(csi).map(Group::members).unwrap_or_default();
+        let current = self.0.get(csi).map_or_default(Group::members);
         let members = current.len() as u32;
         for (session, list) in local.protection_groups.update(csi, current) {
             local.push(Output::Event(session, Event::ProtectionGroup { csi: csi.clone(), list, members }));

@@ -213,16 +213,15 @@ impl Decode for JoinListHead {
 /// Returns the processes in a joinlist that have a valid group name, or `None` if the last entry is incomplete.
 pub fn joinlist(message: &[u8], swapped: bool) -> Option<impl DoubleEndedIterator<Item = JoinListEntry>> {
     let (_, entries) = JoinListHead::decode(message, swapped)?;
-    let chunks = entries.chunks_exact(size_of::<JoinListEntry>());
-    let whole = chunks.remainder().is_empty();
-    let read = move |chunk: &[u8]| {
+    let (chunks, rest) = entries.as_chunks();
+    let read = move |chunk: &[u8; size_of::<JoinListEntry>()]| {
         let mut entry = JoinListEntry::read_from_bytes(chunk).ok()?;
         if swapped {
             swap(&mut [&mut entry.pid, &mut entry.group.length]);
         }
         (entry.group.length as usize <= NAME_MAX).then_some(entry)
     };
-    whole.then(|| chunks.filter_map(read))
+    rest.is_empty().then(|| chunks.iter().filter_map(read))
 }
 
 impl Mcast {

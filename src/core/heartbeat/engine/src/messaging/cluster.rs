@@ -161,7 +161,7 @@ impl Cluster {
     /// Sends a message to its destination, or else to all nodes including this one.
     pub fn send(&mut self, mut message: Message, now: Now) {
         if let Some(name) = self.destination(&message) {
-            let uuid = self.hosts.get(&name).map(|host| host.uuid).unwrap_or_default();
+            let uuid = self.hosts.get(&name).map_or_default(|host| host.uuid);
             message = message.with(field::DESTINATION, name).with_binary(field::DESTINATION_UUID, uuid);
         }
         let kind = message.kind().to_owned();

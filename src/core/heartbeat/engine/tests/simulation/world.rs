@@ -268,7 +268,7 @@ impl World {
 
     fn carry_out(&mut self, host: usize) {
         let mut replies = Vec::new();
-        for action in self.hosts[host].engine.as_mut().map(Engine::take_actions).unwrap_or_default() {
+        for action in self.hosts[host].engine.as_mut().map_or_default(Engine::take_actions) {
             match action {
                 Action::Transmit(packet) => {
                     self.transmit(host, &packet.datagram);

@@ -38,7 +38,7 @@ impl Shown<'_> {
 
     /// Returns the line of `crm_mon`.
     pub(super) fn status_line(self) -> String {
-        let time = self.last_granted().map(|time| format!(" last-granted=\"{time}\"")).unwrap_or_default();
+        let time = self.last_granted().map_or_default(|time| format!(" last-granted=\"{time}\""));
         [self.id, if self.is_uniform { "\t" } else { ": " }, self.state(), self.standby(), &time].concat()
     }
 

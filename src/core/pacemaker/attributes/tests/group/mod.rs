@@ -244,7 +244,7 @@ impl Group {
         let mut recovered = None;
         if is_respawned {
             let found = cib::query(&self.cib, &own_values_query(&host));
-            recovered = Some(found.map(|found| values_in(&found, found.root(), &host.name)).unwrap_or_default());
+            recovered = Some(found.map_or_default(|found| values_in(&found, found.root(), &host.name)));
         } else {
             self.change_cib(&delete_own_values(&host));
         }

@@ -130,7 +130,7 @@ pub fn format_metadata<'a>(
             let words = words.iter().map(|word| format!("        <option value=\"{word}\" />\n"));
             content = format!(">\n{}      </content>", words.collect::<String>());
         }
-        let default = default.map(|default| format!(" default=\"{default}\"")).unwrap_or_default();
+        let default = default.map_or_default(|default| format!(" default=\"{default}\""));
         text += &format!(
             "    <parameter name=\"{name}\">\n{}      <content type=\"{kind}\"{default}{content}\n    \
              </parameter>\n",

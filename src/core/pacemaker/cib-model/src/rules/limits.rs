@@ -45,7 +45,7 @@ impl fmt::Display for Violation {
 /// Returns the violations in a CIB's configuration.
 #[must_use]
 pub fn violations(cib: &Document) -> Vec<Violation> {
-    cib.child(cib.root(), Some("configuration")).map(|top| violations_in(cib, top, cib)).unwrap_or_default()
+    cib.child(cib.root(), Some("configuration")).map_or_default(|top| violations_in(cib, top, cib))
 }
 
 /// Returns the violations below `top` in the data of a request. `cib` supplies what the data only refers to.

@@ -118,7 +118,7 @@ pub fn counted(count: impl fmt::Display, noun: &str) -> String {
 /// Writes the duration in words. A precision is the number of decimals after the seconds.
 impl fmt::Display for Span {
     fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let decimals = to.precision().map(|count| format!(".{}", "0".repeat(count))).unwrap_or_default();
+        let decimals = to.precision().map_or_default(|count| format!(".{}", "0".repeat(count)));
         let with_decimals = |words: String| words.replace(" second", &format!("{decimals} second"));
         for (count, width, unit) in [(self.years, 4, "year"), (self.months, 2, "month"), (self.days, 2, "day")] {
             if count != 0 {

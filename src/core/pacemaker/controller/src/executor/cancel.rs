@@ -128,7 +128,7 @@ impl Executor {
 /// Deletes a recurring operation's `lrm_rsc_op` in the CIB. With `only`, that attribute must have that value.
 pub(super) fn delete_history_entry(operation: &Operation, only: Option<(&str, String)>, context: &mut Context) {
     let id = operation.key();
-    let only = only.map(|(name, value)| format!(" and @{name}={}", XPath::literal(&value))).unwrap_or_default();
+    let only = only.map_or_default(|(name, value)| format!(" and @{name}={}", XPath::literal(&value)));
     let history = context.history_path(&operation.node, &operation.resource);
     let path = format!("{history}/{LRM_RSC_OP}[@id={}{only}]", XPath::literal(&id));
     context.call_cib(crate::cib::Call::Delete(format!("the history of {id}")), delete(path, CallOptions::empty()));

@@ -143,7 +143,7 @@ pub(super) fn delete_history(what: String, path: String, options: CallOptions, c
 /// Deletes the entry of a resource's last failure on a node. With an operation `key`, only a failure of that operation is deleted.
 pub(super) fn delete_failure_entry(node: &str, resource: &str, key: Option<&str>, context: &mut Context) {
     let entry = XPath::literal(&core_status::operation_key(resource, "last_failure", 0));
-    let only = key.map(|key| format!(" and @{OPERATION_KEY}={}", XPath::literal(key))).unwrap_or_default();
+    let only = key.map_or_default(|key| format!(" and @{OPERATION_KEY}={}", XPath::literal(key)));
     let path = format!("{}/{LRM_RSC_OP}[@id={entry}{only}]", context.history_path(node, resource));
     delete_history(format!("the last failure of {resource}"), path, CallOptions::empty(), context);
 }

@@ -110,7 +110,7 @@ impl Executor {
         };
         if let Some(reason) = reason {
             let Agent { class, provider, kind } = agent;
-            let provider = provider.as_deref().map(|provider| format!(":{provider}")).unwrap_or_default();
+            let provider = provider.as_deref().map_or_default(|provider| format!(":{provider}"));
             let text = format!("Unable to update metadata for {class}{provider}:{kind}: {reason}");
             context.log(Level::Warning, "controld_cache_metadata", text);
         }

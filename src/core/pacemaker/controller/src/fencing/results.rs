@@ -82,7 +82,7 @@ impl Fencing {
         let is_done = details.result.is_success();
         let outcome = &details.result.outcome;
         let result = details.result_name();
-        let reason = outcome.reason.as_ref().map(|reason| format!(" ({reason})")).unwrap_or_default();
+        let reason = outcome.reason.as_ref().map_or_default(|reason| format!(" ({reason})"));
         let rc = -errno::of(outcome);
         let description = details.describe();
         context.add_action(Action::Alert(Alert::Fencing { host: target.to_string(), description, rc }));

@@ -91,7 +91,7 @@ pub(super) fn blame(bench: &Bench, service: &str, failed: &FailedStarts) -> Down
     let mut grouped: BTreeMap<(&str, String), Vec<&str>> = BTreeMap::new();
     for (resource, node) in failed.iter().filter(|(resource, _)| !has_related || is_related(resource)) {
         let reason = bench.readiness.of(without_instance(resource), node).map_or("", |own| &own.reason);
-        let ending = why_final(bench, resource, node).map(|text| format!(", and {text}")).unwrap_or_default();
+        let ending = why_final(bench, resource, node).map_or_default(|text| format!(", and {text}"));
         grouped.entry((resource, format!("{reason}{ending}"))).or_default().push(node);
     }
 

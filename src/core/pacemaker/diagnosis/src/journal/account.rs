@@ -299,7 +299,7 @@ impl<'a> Account<'a> {
         let mut told: Vec<(Millis, String)> = failures.take(FAILURES_MAX).collect();
         let fenced = self.fencings().enumerate().find_map(|(failures, entry)| match &entry.fact {
             Fact::Fencing { node, failure: None, client, .. } => {
-                let client = client.as_ref().map(|client| format!(", as {client} had asked")).unwrap_or_default();
+                let client = client.as_ref().map_or_default(|client| format!(", as {client} had asked"));
                 let after =
                     if failures > 0 { format!(", after that had failed {}", times(failures)) } else { String::new() };
                 Some((entry.at, format!("{node} was fenced at {}{client}{after}.", clock(entry.at))))
@@ -325,8 +325,7 @@ impl<'a> Account<'a> {
         let reason = end
             .reason
             .filter(|reason| fall.cause.chain.iter().all(|link| link.reason != *reason))
-            .map(|reason| format!(", because {reason}"))
-            .unwrap_or_default();
+            .map_or_default(|reason| format!(", because {reason}"));
         Some(format!("{name} {verb} on {node} at {time}{reason}."))
     }
 
@@ -357,7 +356,7 @@ impl<'a> Account<'a> {
                 Fact::Fencing { failure, .. } => failure.as_ref(),
                 _ => None,
             });
-            let reason = last.map(|reason| format!(" The last attempt failed with '{reason}'.")).unwrap_or_default();
+            let reason = last.map_or_default(|reason| format!(" The last attempt failed with '{reason}'."));
             told.push(format!("It waits for the fencing of {node}.{reason}"));
         }
         if end.is_none() && fall.is_outage() {

@@ -264,9 +264,8 @@ impl Fall {
 
 impl fmt::Display for Fact {
     fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let clause = |before: &str, text: &Option<String>| {
-            text.as_ref().map(|text| format!("{before}{text}")).unwrap_or_default()
-        };
+        let clause =
+            |before: &str, text: &Option<String>| text.as_ref().map_or_default(|text| format!("{before}{text}"));
         match self {
             Fact::Gap(_) => write!(to, "this node began to follow the cluster"),
             Fact::Node { node, state, .. } => write!(to, "{node} is {}", state.name()),

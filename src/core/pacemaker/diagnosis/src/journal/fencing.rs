@@ -56,7 +56,7 @@ pub(super) fn manual_client(name: Option<&str>) -> Option<String> {
 
 /// Names who asked for a fencing, such as `stonith_admin on n2`.
 pub(super) fn name_requester(client: Option<&str>, origin: Option<&str>) -> String {
-    let place = origin.map(|node| format!(" on {node}")).unwrap_or_default();
+    let place = origin.map_or_default(|node| format!(" on {node}"));
     format!("{}{place}", client.unwrap_or("the cluster's controller"))
 }
 

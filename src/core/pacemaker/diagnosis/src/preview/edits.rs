@@ -81,7 +81,7 @@ fn describe(cib: &Document, element: Element) -> String {
     };
     let owner =
         parents.find(is_owner).and_then(|owner| cib.attribute(owner, "uname").or(cib.id(owner)).or(cib.name(owner)));
-    let of = owner.map(|owner| format!(" of {owner}")).unwrap_or_default();
+    let of = owner.map_or_default(|owner| format!(" of {owner}"));
     let noun = |set: Element| match cib.name(set) {
         Some("instance_attributes") if cib.parent(set).is_some_and(|parent| cib.is_named(parent, "node")) => {
             "attribute"

@@ -68,7 +68,7 @@ fn of_failure(plan: &Plan, entry: &HistoryEntry, runs: &[Observation]) -> Findin
     let node = status.nodes.find(target);
     let is_unclean = node.is_some_and(|node| status[node].is_unclean());
 
-    let reason = describe_fence_failure(&entry.result).map(|reason| format!(": {reason}")).unwrap_or_default();
+    let reason = describe_fence_failure(&entry.result).map_or_default(|reason| format!(": {reason}"));
     let mut finding =
         about(entry, if is_unclean { Severity::Critical } else { Severity::Warning }, &format!("failed{reason}"));
     for (device, error) in agent_errors(entry, runs) {

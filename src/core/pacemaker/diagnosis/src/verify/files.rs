@@ -34,7 +34,7 @@ fn read_parameters(site: Site<'_>, rsc: RscId) -> BTreeMap<String, String> {
     let mut parameters = site.status.parameters(rsc, Some(site.node)).into_owned();
     let provider = site.status.resources.definition(rsc).provider.as_deref().unwrap_or_default();
     let agent = core_agents::path(Class::Ocf, provider, agent_name(site.status, rsc));
-    let mut script = agent.map(|path| site.read_text(&path)).unwrap_or_default();
+    let mut script = agent.map_or_default(|path| site.read_text(&path));
     if script.contains("/mysql-common.sh") {
         script += &site.read_text(&format!("{}/lib/heartbeat/mysql-common.sh", core_types::paths::OCF_ROOT));
     }

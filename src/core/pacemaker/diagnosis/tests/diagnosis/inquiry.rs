@@ -15,7 +15,7 @@ fn ask(name: &str, until: Option<i64>, inputs: &[&Document], live: Option<&Docum
 }
 
 fn told(answer: &Answer) -> String {
-    answer.tale.as_ref().map(|tale| tale.story.tell(Tense::Past, Some(&format!("at {}", tale.at)))).unwrap_or_default()
+    answer.tale.as_ref().map_or_default(|tale| tale.story.tell(Tense::Past, Some(&format!("at {}", tale.at))))
 }
 
 fn reconfigured(cib: &Document, setup: &Setup) -> Document {

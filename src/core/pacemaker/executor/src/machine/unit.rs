@@ -187,7 +187,7 @@ impl Executor {
 
     /// Ends a recurring operation on a unit that was cancelled while systemd was being called.
     pub(super) fn cancel_unit_operation(&mut self, id: OperationId, now: Now) {
-        let key = self.operations.get(&id).map(super::operation::Operation::key).unwrap_or_default();
+        let key = self.operations.get(&id).map_or_default(super::operation::Operation::key);
         let text = format!("Will ignore any result of canceled systemd op {key}");
         self.log(Level::Debug, "services_action_cleanup", text);
         self.actions.push(Action::Forget(id));

@@ -76,8 +76,8 @@ impl Device {
         let parse_map = if release.has(Change::PlainHostMaps) { parse_plain_ports } else { parse_ports };
         Device {
             release,
-            targets: parameters.get("pcmk_host_list").map(targets_in).unwrap_or_default(),
-            ports: parameters.get("pcmk_host_map").map(parse_map).unwrap_or_default(),
+            targets: parameters.get("pcmk_host_list").map_or_default(targets_in),
+            ports: parameters.get("pcmk_host_map").map_or_default(parse_map),
             definition,
             parameters,
             features: Features::default(),

@@ -99,7 +99,7 @@ impl Owner {
         let is_own = operation.has_owner(&self.cluster.node);
         let level = if end.result.is_success() || merged || !is_own { Level::Notice } else { Level::Error };
         let outcome = &end.result.outcome;
-        let reason = outcome.reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
+        let reason = outcome.reason.as_ref().map_or_default(|reason| format!(": {reason}"));
         let text = format!(
             "Operation '{}' targeting {} by {} for {}{}: {} ({}{reason}) | id={id:.8}",
             operation.fencing.action,

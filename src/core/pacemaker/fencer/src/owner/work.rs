@@ -199,7 +199,7 @@ impl ActiveOperation {
             return None;
         }
         let status = report.result.outcome.status.name();
-        let using = device.map(|device| format!(" using {device}")).unwrap_or_default();
+        let using = device.map_or_default(|device| format!(" using {device}"));
         let text = format!("Action '{action}' targeting {target}{using} on behalf of {}: {status}", context.client());
         context.output.log(Level::Notice, "fenced_process_fencing_reply", text);
         self.delegate = Some(peer.to_owned());
@@ -445,7 +445,7 @@ impl ActiveOperation {
         self.offers.mark_ordered(peer, wanted);
         let device = wanted.device.map(str::to_owned);
         let order = Fencing { action: wanted.action.to_owned(), timeout, delay: self.delay, device, ..fencing.clone() };
-        let using = wanted.device.map(|device| format!(" using {device}")).unwrap_or_default();
+        let using = wanted.device.map_or_default(|device| format!(" using {device}"));
         let text = format!(
             "Requesting that {peer} perform '{}' action targeting {}{using} | for client {} ({seconds}s)",
             wanted.action,

@@ -100,7 +100,7 @@ impl Cluster {
     }
 
     fn carry_out(&mut self, name: &str) {
-        for action in self.fencers.get_mut(name).map(Fencer::take_actions).unwrap_or_default() {
+        for action in self.fencers.get_mut(name).map_or_default(Fencer::take_actions) {
             match action {
                 Action::Reply { message, .. } => match Notification::of(&message) {
                     Some(Notification::Result(call, result)) => self.results.push((name.to_owned(), call, result)),

@@ -180,7 +180,7 @@ impl Entry<'_> {
             cib.set_attribute(entry, names::OP_DIGEST, &parameters_digest(&digested_parameters(parameters), escapes));
             let agent = record.run.and_then(|run| run.agent);
             for (name, value) in
-                agent.map(|agent| agent.history_attributes(record.interval, parameters, escapes)).unwrap_or_default()
+                agent.map_or_default(|agent| agent.history_attributes(record.interval, parameters, escapes))
             {
                 cib.set_attribute(entry, name, &value);
             }

@@ -190,7 +190,7 @@ impl Fencing<'_> {
         for stop in draft.actions.claim(rsc, &Key::once(Task::Stop), Some(node)) {
             draft[stop].make_pseudo();
             if is_awaited {
-                let own = Some(stop).filter(|_| !draft.status.resources.is_bundled(rsc));
+                let own = (!draft.status.resources.is_bundled(rsc)).then_some(stop);
                 let outer = draft.actions.newest(draft.status.resources.top_level(rsc), &Task::Stop, None);
                 own.into_iter().chain(outer).for_each(|stop| draft.link(fence, stop, OrderFlags::PRESERVE));
             }

@@ -13,7 +13,7 @@ use std::{
 pub(crate) struct ActionId(u32);
 
 /// A list of actions. Most are short, and then need no memory of their own.
-pub(crate) type ActionIds = SmallVec<[ActionId; 8]>;
+pub(crate) type ActionIds = SmallVec<ActionId, 8>;
 
 impl ActionId {
     /// Returns the number by which the graph refers to the action, from 1.

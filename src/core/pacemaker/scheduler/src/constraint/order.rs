@@ -44,7 +44,7 @@ impl End {
     pub(crate) fn actions(&self, actions: &Actions) -> ActionIds {
         match self {
             End::Task(rsc, task) => actions.with_task(*rsc, task.clone()),
-            End::Action(action) => ActionIds::from_slice(&[*action]),
+            End::Action(action) => ActionIds::from([*action]),
         }
     }
 }

@@ -52,7 +52,7 @@ fn empty_graph(status: &Status, transition: u32) -> Document {
         ("failed-start-offset", Some(failed_start)),
         ("batch-limit", Some(option("batch-limit"))),
         ("transition_id", Some(transition.to_string().as_str())),
-        ("migration-limit", Some(limit).filter(|_| has_limit)),
+        ("migration-limit", has_limit.then_some(limit)),
         ("recheck-by", status.recheck.earliest().map(|time| time.to_string()).as_deref()),
     ] {
         if let Some(value) = value {

@@ -73,7 +73,7 @@ fn undoing(draft: &Draft, action: ActionId) -> Vec<ActionId> {
     let Action { rsc, task, .. } = &draft[action];
     let rsc = rsc.filter(|rsc| draft.status[*rsc].is_primitive() && matches!(task, Task::Start | Task::Promote));
     let Some(rsc) = rsc else { return Vec::new() };
-    let opposites = task.opposite().map(|task| draft.actions.with_task(rsc, task)).unwrap_or_default();
+    let opposites = task.opposite().map_or_default(|task| draft.actions.with_task(rsc, task));
     opposites.into_iter().filter(|opposite| !draft[*opposite].is(ActionFlags::PSEUDO)).collect()
 }
 

@@ -83,8 +83,8 @@ impl Link {
 /// The links of one action, oldest first.
 #[derive(Clone, Debug, Default)]
 struct Neighbours {
-    before: SmallVec<[LinkId; 4]>,
-    after: SmallVec<[LinkId; 4]>,
+    before: SmallVec<LinkId, 4>,
+    after: SmallVec<LinkId, 4>,
     is_merged: bool,
 }
 

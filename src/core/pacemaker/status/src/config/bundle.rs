@@ -28,7 +28,7 @@ pub(super) fn read_bundle(status: &mut Status, rsc: RscId, element: Element) -> 
     let instances = clone.map_or_else(Vec::new, |clone| status[clone].children.clone());
     // the container needs the capacity that is configured for its content
     let content = instances.first().map(|instance| status.resources.definition_mut(*instance));
-    let utilization = content.map(|content| std::mem::take(&mut content.utilization)).unwrap_or_default();
+    let utilization = content.map_or_default(|content| std::mem::take(&mut content.utilization));
     let addresses = containers.addresses(clone.map_or(containers.replica_count as usize, |_| instances.len()));
     let hosts = containers.host_options(&addresses);
     let mut replicas = Vec::new();

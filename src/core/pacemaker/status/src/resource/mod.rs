@@ -17,7 +17,7 @@ use bitflags::bitflags;
 use smallvec::SmallVec;
 
 /// A list of nodes. Most are short, and then need no memory of their own.
-pub type NodeIndices = SmallVec<[NodeIndex; 8]>;
+pub type NodeIndices = SmallVec<NodeIndex, 8>;
 
 bitflags! {
     /// Properties of a resource that are either set or not.

@@ -34,7 +34,7 @@ impl Evaluation<'_> {
             Function::Id => Value::Nodes(self.find_by_ids(&subject)?),
             Function::LocalName | Function::Name => {
                 let items = subject.nodes()?;
-                Value::Text(items.first().map(|item| nodes::name(document, *item)).unwrap_or_default().to_owned())
+                Value::Text(items.first().map_or_default(|item| nodes::name(document, *item)).to_owned())
             }
             Function::NamespaceUri => subject.nodes().map(|_| Value::Text(String::new()))?,
             Function::String => Value::Text(text(&subject)?),

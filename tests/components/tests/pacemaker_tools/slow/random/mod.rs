@@ -129,7 +129,7 @@ impl Comparison {
         if result.code != 0 {
             return refused(result.code);
         }
-        let graph = result.graph.map(|graph| graph.text(graph.root(), Form::Formatted)).unwrap_or_default();
+        let graph = result.graph.map_or_default(|graph| graph.text(graph.root(), Form::Formatted));
         Outcome { refusal: None, text: without_intervals(&text.finish()), graph }
     }
 

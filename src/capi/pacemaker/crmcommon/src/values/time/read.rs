@@ -114,7 +114,7 @@ unsafe extern "C-unwind" fn crm_time_log_alias(
 ) {
     // SAFETY: null or a string, and null or a time
     let (prefix, time) = unsafe { (text(prefix), value(time).unwrap_or(Time::Undefined)) };
-    let words = c_text(&(prefix.map(|prefix| prefix + ": ").unwrap_or_default() + &time.text(flags)));
+    let words = c_text(&(prefix.map_or_default(|prefix| prefix + ": ") + &time.text(flags)));
     match u8::try_from(level.max(0)).unwrap_or(LOG_NEVER) {
         LOG_NEVER => {}
         // SAFETY: puts(3): a string

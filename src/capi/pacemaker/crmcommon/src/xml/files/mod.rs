@@ -15,7 +15,7 @@ fn dump(node: Node, form: Form) -> String {
     if let Some(comment) = node.comment() {
         return format!("<!--{}-->{}", super::decode(comment), if form == Form::Formatted { "\n" } else { "" });
     }
-    node.read().map(|document| document.text_with(document.root(), form, escapes())).unwrap_or_default()
+    node.read().map_or_default(|document| document.text_with(document.root(), form, escapes()))
 }
 
 /// Writes a tree to a file. Returns the number of bytes.

@@ -87,21 +87,21 @@ unsafe extern "C-unwind" fn filename2xml(name: Text) -> Option<Node> {
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn dump_xml_unformatted(node: Option<Node>) -> *mut c_char {
-    malloc_text(&node.map(|node| dump(node, Form::Compact)).unwrap_or_default())
+    malloc_text(&node.map_or_default(|node| dump(node, Form::Compact)))
 }
 
 /// Returns a tree with one line for each tag, for free(3).
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn dump_xml_formatted(node: Option<Node>) -> *mut c_char {
-    malloc_text(&node.map(|node| dump(node, Form::Formatted)).unwrap_or_default())
+    malloc_text(&node.map_or_default(|node| dump(node, Form::Formatted)))
 }
 
 /// Returns a tree with its text as libxml2 writes it, for free(3).
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn dump_xml_formatted_with_text(node: Option<Node>) -> *mut c_char {
-    malloc_bytes(&node.map(|node| [node.to_text(), vec![b'\n']].concat()).unwrap_or_default())
+    malloc_bytes(&node.map_or_default(|node| [node.to_text(), vec![b'\n']].concat()))
 }
 
 /// Returns a value with the escapes of pacemaker 2.1.5, for free(3).

@@ -7,7 +7,7 @@ use core_xml::Outline;
 use sys_xml::live::Node;
 
 fn log_tree(logger: &Logger, text: Text, node: Option<Node>) {
-    let prefix = text.decoded().filter(|text| !text.is_empty()).map(|text| format!("{text} ")).unwrap_or_default();
+    let prefix = text.decoded().filter(|text| !text.is_empty()).map_or_default(|text| format!("{text} "));
     let Some(node) = node else { return logger.write(&format!("{prefix}No data to dump as XML")) };
     let outline = Outline { level: Some(1), escapes: escapes(), ..Outline::new("") };
     for line in copy_of(node).iter().flat_map(|(document, top)| outline.tree(document, *top)) {

@@ -106,8 +106,8 @@ impl Absence<'_> {
             return format!("No device was used: {} confirmed manually that {} was down.", done.requester(), self.node);
         }
 
-        let action = execution.action.as_ref().map(|action| format!(" ({action})")).unwrap_or_default();
-        let delegate = execution.delegate.as_ref().map(|node| format!(" by {node}")).unwrap_or_default();
+        let action = execution.action.as_ref().map_or_default(|action| format!(" ({action})"));
+        let delegate = execution.delegate.as_ref().map_or_default(|node| format!(" by {node}"));
         let device = match (&self.devices()[..], &execution.devices[..]) {
             ([], []) => "a device that was not recorded".to_owned(),
             ([], candidates) => format!("one of the devices {}", enumerate(candidates)),
@@ -120,7 +120,7 @@ impl Absence<'_> {
     fn tell_failures(&self, clock: &dyn Fn(Millis) -> String) -> Option<String> {
         let failed: Vec<&Attempt> = self.attempts.iter().take_while(|attempt| attempt.failure.is_some()).collect();
         let last = failed.last()?;
-        let delegate = last.execution.delegate.as_ref().map(|node| format!(" on {node}")).unwrap_or_default();
+        let delegate = last.execution.delegate.as_ref().map_or_default(|node| format!(" on {node}"));
         Some(format!(
             "Fencing failed {}, last at {}{delegate} for {}: '{}'.",
             times(failed.len()),

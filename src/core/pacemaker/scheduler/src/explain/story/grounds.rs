@@ -365,7 +365,7 @@ impl<'a> Inquest<'a> {
         let names_it = |element| {
             cib.walk(element).nodes().any(|node| cib.attribute(node, "rsc").or(cib.id(node)).is_some_and(is_named))
         };
-        missing.min_by_key(|(element, _)| !names_it(*element)).map(|(_, name)| name.to_owned()).unwrap_or_default()
+        missing.min_by_key(|(element, _)| !names_it(*element)).map_or_default(|(_, name)| name.to_owned())
     }
 
     /// Returns why a primitive that has not failed restarts.

@@ -362,7 +362,7 @@ impl Explainer<'_> {
             let motives = known.unwrap_or_else(|| inquest.motives(&course));
             let resource = self.draft.status.resources.printable_id(rsc).to_owned();
             let is_steady = course.happening.is_steady();
-            told.push((rsc, Chapter { resource, happening: course.happening.clone(), motives }));
+            told.push((rsc, Chapter { resource, happening: course.happening, motives }));
             let Some(lead) = inquest.into_lead().filter(|_| !is_steady) else { break };
             match (told.iter().position(|(own, _)| *own == lead.rsc), lead.motive) {
                 // it has drawn the others away, and they have taken it along

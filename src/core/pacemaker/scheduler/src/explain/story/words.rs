@@ -32,7 +32,7 @@ impl Story {
     /// Returns a sentence for each chapter. `time` follows the first verb, as in `at 03:12:07`.
     #[must_use]
     pub fn tell(&self, tense: Tense, time: Option<&str>) -> String {
-        let time = time.map(|time| format!(" {time}")).unwrap_or_default();
+        let time = time.map_or_default(|time| format!(" {time}"));
         let first = self.beginning();
         let mut text = format!("{}{time}, because {}.", first.event(tense), first.reasons(tense));
         let follows = tense.pick("follows", "followed");
@@ -126,7 +126,7 @@ impl Motive {
             Ground::PromotionScore => format!("{nodes} {has} the highest promotion score"),
             Ground::NoPromotionScore => format!("no instance {has} a sufficient promotion score"),
             Ground::Tie { other, bond, via } => {
-                let via = via.as_ref().map(|via| format!(" ({via})")).unwrap_or_default();
+                let via = via.as_ref().map_or_default(|via| format!(" ({via})"));
                 format!("{}{via}", bond.describe(other, tense))
             }
             Ground::Removed => format!("it {is} no longer configured"),
@@ -193,7 +193,7 @@ impl Breakdown {
             None if (2..INFINITY).contains(&self.count) => format!(" {} times", self.count),
             None => String::new(),
         };
-        let threshold = self.threshold.map(|limit| format!(" (migration-threshold={limit})")).unwrap_or_default();
+        let threshold = self.threshold.map_or_default(|limit| format!(" (migration-threshold={limit})"));
         let reason = if self.reason.is_empty() { String::new() } else { format!(": '{}'", self.reason) };
         format!("{subject} failed on {nodes}{count}{threshold}{reason}")
     }
