@@ -74,6 +74,10 @@ impl Cluster {
         if !needs_reboot || !self.nodes[node].is_stopped || self.nodes[node].is_remote() {
             return;
         }
+        // A stopped cluster has forgotten the fencing, so limits.md demands a reboot.
+        if self.members().iter().all(|member| member.leader.is_none()) {
+            return;
+        }
 
         self.trace(&format!("pacemaker starts on {} without a reboot", self.nodes[node].name));
         if !self.network.is_up(node) {
