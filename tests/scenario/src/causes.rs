@@ -19,8 +19,10 @@ pub(crate) struct Causes {
     stopped: BTreeSet<Host>,
     /// Whether a controller was lost, and with it the connection to the remote node that it may have had.
     has_lost_controller: bool,
-    /// Whether a member was put into standby.
+    /// Whether a member has been in standby.
     has_standby: bool,
+    /// Hosts that are in standby now.
+    standby: BTreeSet<Host>,
     /// Hosts whose executor was killed, or whose executor, controller or CIB manager was frozen, which pacemakerd then kills. The
     /// controller ends without some results, or before it has stored them.
     losing_results: BTreeSet<Host>,
@@ -30,7 +32,7 @@ pub(crate) struct Causes {
     connected: BTreeSet<Host>,
     /// Resources that a user has ever moved or banned. They may move again when a host comes or goes.
     steered: BTreeSet<Resource>,
-    /// Members on which a CIB was restored. One that is absent brings that configuration back.
+    /// Members on which a CIB was restored or a restart has begun. One that is absent may bring that configuration back.
     restorers: BTreeSet<Host>,
     /// Resources that may stop, with those related to them.
     resources: BTreeSet<Resource>,
@@ -66,7 +68,9 @@ impl Causes {
                 self.cleaned.extend(Resource::ALL.into_iter().filter(|other| other.top_id() == one.top_id()));
             }
             Step::Run(_, Command::Move(resource, _) | Command::Ban(resource, _)) => drop(self.steered.insert(resource)),
-            Step::Run(host, Command::RestoreCib(_)) => drop(self.restorers.insert(host)),
+            Step::Run(host, Command::RestoreCib(_) | Command::Restart(_)) => drop(self.restorers.insert(host)),
+            Step::Run(_, Command::Standby(host, true)) => drop(self.standby.insert(host)),
+            Step::Run(_, Command::Standby(host, false)) => drop(self.standby.remove(&host)),
             Step::Run(_, Command::Promote(_)) => drop(self.steered.insert(Resource::Store)),
             _ => {}
         }
@@ -221,6 +225,8 @@ impl Causes {
         *self = Causes {
             failed: std::mem::take(&mut self.failed),
             steered: std::mem::take(&mut self.steered),
+            has_standby: !self.standby.is_empty(),
+            standby: std::mem::take(&mut self.standby),
             are_kills_causes: self.are_kills_causes,
             ..Causes::default()
         };
