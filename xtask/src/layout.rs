@@ -8,7 +8,6 @@ use crate::{
 use clap::Args;
 use core_types::COROSYNC_VERSION;
 use std::path::{Path, PathBuf};
-use std::{fs, os::unix::fs::MetadataExt, sync::Once};
 
 /// The folder of Systole's libraries within one that also has Debian's.
 pub const LIBRARY_FOLDER: &str = "systole";
@@ -335,32 +334,15 @@ pub fn program() -> Result<PathBuf> {
     std::env::current_exe().map_err(|error| format!("can't find this program's path: {error}"))
 }
 
-/// Returns the folder with Systole's programs and C libraries. `cargo test` leaves the libraries in `deps`, so they are linked from
-/// there, as `cargo build` does.
-#[must_use]
-pub fn built_folder() -> PathBuf {
-    static LINKED: Once = Once::new();
-    let folder = profile_folder();
-    LINKED.call_once(|| {
-        for file in fs::read_dir(folder.join("deps")).into_iter().flatten().flatten() {
-            // Procedural macros have a hash after a dash.
-            let is_library = file.file_name().to_str().is_some_and(|name| name.ends_with(".so") && !name.contains('-'));
-            let link = folder.join(file.file_name());
-            if is_library && !link.metadata().is_ok_and(|old| file.metadata().is_ok_and(|new| new.ino() == old.ino())) {
-                let _ignored = fs::remove_file(&link); // there may be none
-                fs::hard_link(file.path(), link).expect("a link in the target folder");
-            }
-        }
-    });
-    folder
-}
-
-/// Returns the folder of the program's own profile in cargo's target folder. Tests are in a folder `deps` in it.
+/// Returns the folder of the program's own profile in cargo's target folder. `cargo build` puts Systole's programs and C libraries there.
 #[must_use]
 pub fn profile_folder() -> PathBuf {
     let program = std::env::current_exe().expect("a program has a path");
-    let mut folders = program.ancestors().skip(1);
-    folders.find(|folder| !folder.ends_with("deps")).expect("cargo puts programs in folders").to_owned()
+    let folder = program.parent().expect("cargo puts programs in folders");
+
+    // A test is in `build/PACKAGE/HASH/out` below it.
+    let build = folder.ancestors().nth(3).filter(|build| folder.ends_with("out") && build.ends_with("build"));
+    build.and_then(Path::parent).unwrap_or(folder).to_owned()
 }
 
 /// Returns cargo's target folder, in which this program was built.

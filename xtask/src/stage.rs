@@ -34,7 +34,7 @@ impl Stage {
         match settings::text(STAGED_BUILD).as_str() {
             _ if settings::is_set("TREE") => Stage::in_target(&settings::text("TREE"), "release"),
             "release" => Stage::for_release(),
-            "" => fill(Stage { built: layout::built_folder(), ..Stage::in_target("stage-for-cargo", "")? }),
+            "" => fill(Stage { built: layout::profile_folder(), ..Stage::in_target("stage-for-cargo", "")? }),
             _ => Stage::for_tests(),
         }
     }

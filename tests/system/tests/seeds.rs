@@ -18,7 +18,8 @@ fn tests() -> Result<Vec<Test>> {
         return Ok(SIMULATIONS.map(|(name, command)| test(name, format!("{command} trace {from}"))).into());
     }
 
-    let demo = || playground::demo::simulated::check(&testkit::library::built_folder()).map(|()| Completion::Completed);
+    let demo =
+        || playground::demo::simulated::check(&testkit::library::profile_folder()).map(|()| Completion::Completed);
     let seeds = SIMULATIONS.map(|(name, command)| test(name, format!("{command} seeds {from} {count}")));
     Ok([Test::skippable("demo", demo).quick()].into_iter().chain(seeds).collect())
 }

@@ -8,7 +8,7 @@ use std::{
 };
 
 pub use xtask::{
-    layout::{built_folder, profile_folder},
+    layout::profile_folder,
     suites::skips::{forbidden_here, skipped},
 };
 
@@ -54,7 +54,7 @@ pub fn folder_with_library(name: &str, major: u32) -> Folder {
 /// It was not built. For one package's tests, cargo builds no other package's programs.
 #[must_use]
 pub fn program(name: &str) -> PathBuf {
-    let path = built_folder().join(name);
+    let path = profile_folder().join(name);
     assert!(path.exists(), "{} is missing: run `cargo build` first", path.display());
     path
 }

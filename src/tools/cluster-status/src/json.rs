@@ -344,10 +344,7 @@ mod tests {
     #[test]
     #[ignore = "needs root or upstream"]
     fn what_crm_mon_marks_in_the_scheduler_s_cases_is_marked() {
-        let program = std::env::current_exe().expect("the test's path");
-        let Some(sources) =
-            Sources::of_installed(&program.ancestors().nth(2).expect("the profile's folder").to_string_lossy())
-        else {
+        let Some(sources) = Sources::of_installed(&testkit::library::profile_folder().to_string_lossy()) else {
             panic!("{MISSING}");
         };
         let files = std::fs::read_dir(sources.cases().join("xml")).expect("the cases");
