@@ -79,8 +79,8 @@ const SIMPLE_OR_DATABASE: &str = "web|group|vm|database";
 const INERT: &str = "unmanaged disabled";
 
 /// The words that work with any configuration, and so may follow `real=CASE`.
-const GENERAL: &str = "debian13 watched flaky-probe restart standby maintenance node-maintenance rolling upgrade live-upgrade power-loss \
-                       cold-start cleanup refresh push crash";
+const GENERAL: &str = "debian13 parallel watched flaky-probe restart standby maintenance node-maintenance rolling upgrade live-upgrade \
+                       power-loss cold-start cleanup refresh push crash";
 /// What `tour` stands for. Upstream's refresh varies most, so nothing comes after it.
 const TOUR: &str = "standby=n1,crash,cleanup,power-loss=n2,restart=n1,refresh";
 
@@ -112,6 +112,7 @@ pub(super) static WORDS: &[Word] = &[
         .excludes("remote on-fail=fence killed"),
     word(Setting, "priorities", add_batch_jobs).excludes("rolling").tested_by("database|group power-loss"),
     word(Setting, "sticky", make_sticky).excludes("home killed crash failure"),
+    word(Setting, "parallel", |s, _| s.prepare("crm_attribute --name node-action-limit --update 32")).special(),
     word(Setting, "watched", watch_restless_process).special(),
     word(Setting, "delay", |s, _| s.with_option("transition-delay", "2s")),
     word(Setting, "optional", add_optional_constraints).of(&["before", "after"]).tested_by("other-start power-loss"),
