@@ -73,7 +73,7 @@ impl Deny {
     /// Runs a subcommand for the crate or workspace in a directory.
     fn run(&self, folder: &Path, subcommand: [&str; 2], settings: &Path) -> Result<()> {
         let mut deny = Command::new(&self.0);
-        deny.args(["--locked", "--exclude-dev", "--log-level", "error"]).args(subcommand).arg("--config").arg(settings);
+        deny.args(["--locked", "--exclude-dev", "--log-level", "error", "--config"]).arg(settings).args(subcommand);
         run::output(deny.current_dir(folder)).map(drop)
     }
 }
