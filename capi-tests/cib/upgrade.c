@@ -4,6 +4,18 @@
  */
 #include "common.h"
 
+#include <errno.h>
+
+/*
+ * Waits until the manager has finished an upgrade. The reference's answers at once, and again after the request has passed
+ * through the cluster. A call that gets this second answer fails with ENOMSG, and its own answer is then the next stray one.
+ */
+static void await_upgrade(cib_t *cib)
+{
+	while (cib->cmds->bump_epoch(cib, SYNC | cib_dryrun) == -ENOMSG)
+		usleep(100 * 1000);
+}
+
 /* Upgrades from a schema and prints the new one. */
 static void upgraded(cib_t *cib, const char *schema, int options)
 {
@@ -16,8 +28,7 @@ static void upgraded(cib_t *cib, const char *schema, int options)
 	free_xml(all);
 	version(cib, base);
 	printf(" %d\n", cib->cmds->upgrade(cib, SYNC | options));
-	/* The reference's manager answers before it upgrades. A request that passes through the cluster comes after that. */
-	cib->cmds->bump_epoch(cib, SYNC | cib_dryrun);
+	await_upgrade(cib);
 	show_version(cib);
 	show_part(cib, NULL, cib_no_children);
 }
@@ -29,6 +40,7 @@ int main(int argc, char **argv)
 
 	NUM(cib->cmds->set_primary(cib, SYNC));
 	NUM(cib->cmds->upgrade(cib, SYNC));
+	await_upgrade(cib);
 	show_version(cib);
 	for (size_t i = 0; i < sizeof(schemas) / sizeof(*schemas); i++)
 		upgraded(cib, schemas[i], 0);
