@@ -70,6 +70,7 @@ fn every_rule_holds_on_sick_networks() {
         10428,     // a node that was accused during its commit claimed quorum for too long
         20203,     // after random cuts, the late accusations of each failed merge spoiled the next one
         24564,     // misleading beacons ended one backoff after another
+        1_002_240, // attempts to join that failed at once started no backoff, and never ended
         7_000_963, // a mute representative ignored the accusations during its commit, and kept its quorum
     ];
     outcomes.extend(fixed.map(|seed| sick::run_seed(seed, false)));

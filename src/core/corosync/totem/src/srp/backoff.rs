@@ -28,6 +28,8 @@ const EXCLUSION_MEMORY: Nanos = 600_000 * MILLIS;
 const EXCLUSIONS_MAX: usize = 3;
 /// Maximum number of times that the backoff of a ring without a majority doubles.
 const MINORITY_DOUBLINGS_MAX: u32 = 4;
+/// Number of attempts to join that may fail at once without a backoff. They may only have met an outdated join message.
+const QUICK_FAILURES_MAX: u32 = 3;
 /// Time for which a node that has failed to join must reach all members.
 const STEADY: Nanos = 500 * MILLIS;
 /// Number of attempts for which that is enough. Beacons can mislead, but attempts also fail while several rings merge.
@@ -63,6 +65,8 @@ struct Record {
     backoff: Option<(Backoff, Nanos)>,
     /// Number of attempts to join that have failed in a row.
     failed_attempts: u32,
+    /// Number of attempts that have failed at once since it was a member.
+    quick_failures: u32,
     /// Number of backoffs that beacons have ended since it was a member.
     early_ends: u32,
     /// When the node was excluded as a member, within [`EXCLUSION_MEMORY`].
@@ -85,6 +89,12 @@ impl Record {
             self.exclusions.drain(..=self.exclusions.len() - EXCLUSIONS_MAX);
             self.backoff = Some((Backoff::Quarantine, now + millis_to_nanos(config.rejoin_backoff)));
         }
+    }
+
+    /// Counts an attempt to join that has failed at once. Returns whether that has happened too often to be chance.
+    fn record_quick_failure(&mut self) -> bool {
+        self.quick_failures = self.quick_failures.saturating_add(1);
+        self.quick_failures > QUICK_FAILURES_MAX
     }
 
     /// Starts a backoff that is twice as long as the last one.
@@ -150,9 +160,9 @@ impl Backoffs {
             if ring.members.contains(node) {
                 *record = Record { exclusions: std::mem::take(&mut record.exclusions), ..Record::default() };
             }
-            record.failed_attempts > 0 || record.exclusions.last().is_some_and(|at| now - at < EXCLUSION_MEMORY)
+            let has_failed = record.failed_attempts > 0 || record.quick_failures > 0;
+            has_failed || record.exclusions.last().is_some_and(|at| now - at < EXCLUSION_MEMORY)
         });
-        // an attempt that fails at once has only met an outdated join message
         let was_costly = now - ring.interrupted_at >= millis_to_nanos(config.consensus) / 2;
         for &node in &ring.failed {
             if self.records.len() >= PROCESSOR_COUNT_MAX && !self.records.contains_key(&node) {
@@ -163,7 +173,9 @@ impl Backoffs {
             record.reach = None;
             match ring.old_members.contains(&node) {
                 true if self.has_majority => record.record_exclusion(ring.old_seq, now, config),
-                false if was_costly => record.record_failed_attempt(self.has_majority, now, config),
+                false if was_costly || record.record_quick_failure() => {
+                    record.record_failed_attempt(self.has_majority, now, config);
+                }
                 _ => {}
             }
         }
