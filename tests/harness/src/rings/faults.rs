@@ -5,6 +5,8 @@
 //! - SIGSTOP is not tested with two upstream nodes over udpu: they never form a common ring again.
 //! - Rings with upstream nodes need only recover after a one-way cut. Their links are cut only after 10 s, because upstream
 //!   loses the token before that.
+//! - Under loss, a witness on upstream's daemon can rarely fail T4. After a failed recovery, that daemon keeps its count of
+//!   rotations, so it can end the next recovery without the missing messages, and deliver later ones.
 //! - The loss of a disk's write cache is not simulated.
 
 use super::witnessed::{View, WitnessedRing};
