@@ -140,13 +140,15 @@ impl UdpLinks {
         let count = self.poll.wait(&mut events, EpollTimeout::ZERO)?;
         for event in &events[..count] {
             let index = event.data() as usize;
-            if event.events().contains(EpollFlags::EPOLLERR) {
-                self.handle_network_errors(index, now);
-            }
             let Some(BoundSocket { socket, .. }) = self.network.sockets.get(index) else { continue };
             if let Some(batch) = socket.receive(&mut self.waiting.packets)? {
                 (self.waiting.batch, self.waiting.processed) = (batch, 0);
                 return Ok(true);
+            }
+
+            // Errors come last. A peer's leave message precedes the report of its closed port, and a link that is down drops it.
+            if event.events().contains(EpollFlags::EPOLLERR) {
+                self.handle_network_errors(index, now);
             }
         }
         Ok(false)

@@ -197,3 +197,24 @@ fn pings_are_sent_during_a_flood_of_packets() {
         ends[0].step();
     }
 }
+
+/// A stopping Corosync passes the token on, sends its leave message and exits. The token can come back to its closed port
+/// before the leave message is read.
+#[test]
+fn the_last_frame_of_a_peer_arrives_although_its_port_is_reported_as_closed() {
+    let mut ends = connect(Protocol::Udp, &CLEAR, &NONE);
+    exchange_frames(&mut ends, "before");
+    let [mut staying, mut leaving] = ends;
+
+    let last = frame(0, 100, 7);
+    leaving.links.send(None, &last).unwrap();
+    drop(leaving);
+    staying.links.send(None, &frame(0, 100, 8)).unwrap();
+
+    let (start, mut received) = (Instant::now(), Vec::new());
+    while staying.links.is_reachable(staying.other()) == Some(true) {
+        assert!(start.elapsed() < TIMEOUT, "the closed port is not noticed");
+        received.extend(staying.step());
+    }
+    assert_eq!(received, [last]);
+}
