@@ -56,7 +56,7 @@ pub fn run(input: &[u8]) {
     let mut world = SimulatedNetwork::new(NODES, 1, Policy::Passive);
     (0..NODES).for_each(|node| configure(&mut world, node, encrypted));
     world.await_links();
-    let mut steps = 0;
+    let (mut steps, mut cuts) = (0, [false; 2]);
     for record in records::read(input) {
         steps += 1;
         let node = usize::from(record.selector) % 2;
@@ -79,7 +79,10 @@ pub fn run(input: &[u8]) {
                 world.arrive(node, address(1 - node, 0), &packet);
             }
             step::SEND => world.send(node, None, &vec![record.selector; record.arg.into()]),
-            step::CUT => world.cut(node, 1 - node, 0, record.arg % 2 == 1),
+            step::CUT => {
+                cuts[node] = record.arg % 2 == 1;
+                set_cuts(&mut world, cuts);
+            }
             _ => {
                 world.restart(node);
                 configure(&mut world, node, encrypted);
@@ -87,7 +90,21 @@ pub fn run(input: &[u8]) {
         }
         assert!((0..NODES).all(|node| world.take_received(node).iter().all(|frame| frame.len() <= FRAME_MAX)));
     }
+
+    // A forged ping can say that a node takes no part in the relay. Only a real one corrects that, and it needs the path.
+    if cuts.contains(&true) {
+        set_cuts(&mut world, [false; 2]);
+        world.run(2000 * MILLIS);
+        set_cuts(&mut world, cuts);
+    }
     check_recovery(&mut world, steps);
+}
+
+/// Cuts or restores the path from each of the first two nodes to the other.
+fn set_cuts(world: &mut SimulatedNetwork, cuts: [bool; 2]) {
+    for (node, is_cut) in cuts.into_iter().enumerate() {
+        world.cut(node, 1 - node, 0, is_cut);
+    }
 }
 
 /// Checks that the links recover by themselves. An attacker that sends future sequence numbers can make a node drop as many
