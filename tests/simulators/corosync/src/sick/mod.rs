@@ -2,7 +2,7 @@
 //!
 //! | rule | what must hold |
 //! |---|---|
-//! | R1 | A running node claims quorum for at most `token` / 4 + 1 s after one fault has excluded it, unless the others were merging with another ring, and never longer than `token` + 1 s. Random cuts add `consensus` / 6. |
+//! | R1 | A running node claims quorum for at most `token` / 4 + 1 s after one fault has excluded it, unless the others were merging with another ring, and never longer than `token` + 1 s. |
 //! | R2 | With the relay, broken paths that have a way round them change no ring, and stop none for longer than `token`. |
 //! | R3 | Without it, and with a flapping port, a majority has service for nine tenths of the time after the third minute. |
 //! | R4 | Loss at one node changes no ring, and stops none for longer than `token` / 2. For a narrowed path, that is `token`. |

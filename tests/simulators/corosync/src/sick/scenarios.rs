@@ -227,9 +227,6 @@ fn calm_down(trial: &mut Trial, sickness: Sickness) -> Verdict {
 }
 
 fn endure_random_cuts(trial: &mut Trial) -> Verdict {
-    // An excluded host may commit to a ring whose token never returns. After that, each candidate gets this time to answer.
-    trial.stale_quorum_max += trial.consensus / 6;
-
     trial.period = trial.random.choose(&[5 * SECOND, Nanos::MAX]);
     for _ in 0..3 {
         cut_at_random(trial, None);

@@ -46,8 +46,6 @@ pub(super) struct Trial {
     pub(super) period: Nanos,
     /// A host whose process stalls for this time once the next ring is being committed.
     pub(super) stall_in_commit: Option<(usize, Nanos)>,
-    /// The longest time for which an excluded host may claim quorum.
-    pub(super) stale_quorum_max: Nanos,
     pub(super) meter: ServiceMeter,
     /// Each host's latest sample.
     pub(super) samples: Vec<Sample>,
@@ -62,16 +60,14 @@ impl Trial {
     /// Returns a ring whose hosts do not run yet.
     pub(super) fn new(plan: Plan, random: Random, trace: bool) -> Trial {
         let (hosts, config) = (plan.hosts, plan.totem(NodeId(1), 0));
-        let token = Nanos::from(config.token) * MILLIS;
         Trial {
             cluster: Cluster::for_programs(plan, trace),
             random,
             hosts,
-            token,
+            token: Nanos::from(config.token) * MILLIS,
             consensus: Nanos::from(config.consensus) * MILLIS,
             period: Nanos::MAX,
             stall_in_commit: None,
-            stale_quorum_max: token + SECOND,
             meter: ServiceMeter::new(hosts),
             samples: vec![Sample::default(); hosts],
             smallest_ring: hosts,
@@ -219,7 +215,7 @@ impl Trial {
         self.period = Nanos::MAX;
         self.run(self.token)?;
         let stale = self.worst_ever(HostMeter::stale_quorum);
-        check_limit("R1", "a node has claimed quorum after its exclusion", stale, self.stale_quorum_max)?;
+        check_limit("R1", "a node has claimed quorum after its exclusion", stale, self.token + SECOND)?;
         Ok(self.token + time)
     }
 
