@@ -8,6 +8,7 @@ use std::fs;
 use std::os::fd::{AsFd, AsRawFd};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use sys_process::{Child, Exit, Input, OUTPUT_MAX, Program, SpawnError, Spawner, Stream, Watched};
 
 /// Held while a test has descriptors that the children of other tests would inherit.
@@ -23,12 +24,11 @@ impl Folder {
 
     fn script(&self, name: &str, text: &str, mode: u32) -> PathBuf {
         let path = self.0.path().join(name);
-        // a child of another test must not inherit a writable descriptor of it, which would make it busy: written elsewhere,
-        // then moved
-        let draft = self.0.path().join(format!("{name}.draft"));
-        fs::write(&draft, text).expect("a script");
-        fs::set_permissions(&draft, fs::Permissions::from_mode(mode)).expect("its mode");
-        fs::rename(draft, &path).expect("its name");
+        // A file cannot run while any process has it open for writing. Another test's child would inherit our descriptor,
+        // so a shell writes the file.
+        let written = Command::new("/bin/sh").args(["-c", r#"printf %s "$0" > "$1""#, text]).arg(&path).status();
+        assert!(written.expect("a shell").success());
+        fs::set_permissions(&path, fs::Permissions::from_mode(mode)).expect("its mode");
         path
     }
 }
