@@ -162,7 +162,7 @@ impl Stop {
 
     /// Ends this controller without the DC's order. That is no clean shutdown while an agent changes a resource, or if one
     /// may be active without a history that says so. The next plan could start it elsewhere.
-    pub(crate) fn escalate(&self, executor: &Executor, context: &mut Context) {
+    pub(crate) fn escalate(&self, executor: &mut Executor, context: &mut Context) {
         let shown = executor.active_resources(context);
         let is_hidden =
             |resource: &str| !shown.contains(&resource) && !executor.ends_with_failure(&context.own.name, resource);
@@ -170,6 +170,7 @@ impl Stop {
             executor.changes_resources() || context.evidence.active_on(&context.own.name).any(is_hidden);
 
         if is_unaccounted && context.depart(Departure::UnaccountedNodesAreLost, &context.own.name) {
+            executor.abandon_changes(context);
             context.decide(Decision::ReleaseLeadership);
             self.leave(context);
         } else {

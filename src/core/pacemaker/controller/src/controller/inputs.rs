@@ -411,7 +411,7 @@ impl Controller {
             }
             Timer::Escalation => {
                 self.log(Level::Error, "crm_timer_popped", "Shutdown Escalation just popped: stopping without the DC");
-                self.step(|parts, context| parts.stop.escalate(&parts.executor, context));
+                self.step(|parts, context| parts.stop.escalate(&mut parts.executor, context));
             }
         }
     }

@@ -30,6 +30,10 @@ fn duration(millis: i32) -> Duration {
     Duration::from_millis(millis.max(0).unsigned_abs().into())
 }
 
+fn changes_resource(operation: &Operation) -> bool {
+    operation.interval == 0 && !matches!(operation.task, Task::Monitor | Task::Notify)
+}
+
 /// Returns how long this controller waits for the result of an operation that has begun.
 pub(super) fn result_timeout(operation: &Operation, context: &Context) -> Duration {
     let delay = context.options.network_delay;
@@ -88,9 +92,20 @@ impl Executor {
 
     /// Returns whether an operation that changes a resource is under way on any node.
     pub(crate) fn changes_resources(&self) -> bool {
-        self.pending.values().any(|pending| {
-            pending.operation.interval == 0 && !matches!(pending.operation.task, Task::Monitor | Task::Notify)
-        })
+        self.pending.values().any(|pending| changes_resource(&pending.operation))
+    }
+
+    /// Records a timeout for each agent that is changing a resource on this node, because no controller will see its result.
+    ///
+    /// A pending entry has replaced the resource's last result, so the history no longer shows it as active. Only a failure makes
+    /// the reference's DC fence a node that has asked to stop.
+    pub(crate) fn abandon_changes(&mut self, context: &mut Context) {
+        let is_meant = |operation: &Operation| {
+            changes_resource(operation) && context.is_local_node(&operation.node) && !operation.is_on_connection()
+        };
+        for number in self.pending_numbers(is_meant) {
+            self.give_up(number, "Pacemaker has stopped before the operation ended", context);
+        }
     }
 
     /// Returns what is under way on a node. Probes change nothing, and are left out.

@@ -71,6 +71,21 @@ fn unaccounted_nodes_are_lost_prevents_a_second_copy_beside_a_node_that_has_not_
 }
 
 #[test]
+fn unaccounted_nodes_are_lost_shows_any_dc_a_stop_that_has_outlasted_the_shutdown() {
+    let statuses = on_and_off(Departure::UnaccountedNodesAreLost, |cluster| {
+        cluster.set_option("shutdown-escalation", "5s");
+        cluster.with(3, Controller::handle_stop);
+        cluster.run_until_idle();
+        cluster.run(&[operation("db_stop_0", 3, "")]);
+        cluster.pass_seconds(5);
+
+        assert_eq!(cluster.stops, [(3, 0)]);
+        cluster.read("//lrm_rsc_op[@id='db_last_0']", "op-status").and_then(|status| status.parse().ok())
+    });
+    assert_eq!(statuses, [ExecStatus::Timeout, ExecStatus::Pending].map(|status| Some(status as i32)));
+}
+
+#[test]
 fn a_stop_request_tells_controllers_that_have_not_joined_what_runs_on_its_node() {
     let mut cluster = Cluster::with_agents();
     cluster.start_db(3);
