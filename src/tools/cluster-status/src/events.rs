@@ -12,8 +12,9 @@ use std::{
 
 /// Time without events after which one that has no known cause gets a new id.
 const INCIDENT_GAP: Duration = Duration::from_secs(10);
-/// Number of facts from which they are forgotten after the next pause. Each new fact is traced through all of them.
+/// Number of facts from which they are forgotten between two incidents. Each new fact is traced through all of them.
 const FACTS_MAX: usize = 2000;
+/// Time without a fact of any incident after which all count as ended.
 const PAUSE: Millis = 60_000;
 
 /// Something that has happened. The names of the variants and fields are those in the JSON, which leaves out what is unknown.
@@ -110,6 +111,8 @@ pub(crate) struct Incidents {
     ids: BTreeMap<i64, String>,
     /// The number of the incident to which the latest facts belong.
     traced: Option<i64>,
+    /// The time of the last fact that belongs to an incident.
+    traced_at: Millis,
     /// The id and the time of the last event.
     last: Option<(String, Instant)>,
 }
@@ -119,8 +122,7 @@ impl Incidents {
     pub(crate) fn follow(&mut self, facts: &[Entry]) {
         self.traced = None;
         let Some(first) = facts.first() else { return };
-        let known = self.facts.entries();
-        if known.len() > FACTS_MAX && known.last().is_some_and(|last| first.at - last.at > PAUSE) {
+        if self.facts.entries().len() > FACTS_MAX && first.at - self.traced_at > PAUSE {
             self.facts = Journal::default();
             self.ids.clear();
         }
@@ -129,6 +131,9 @@ impl Incidents {
         let is_new = |entry: &&Entry| entry.at == first.at && facts.contains(entry);
         self.traced =
             self.facts.incidents(0).iter().rfind(|own| own.entries.last().is_some_and(is_new)).map(|own| own.id);
+        if self.traced.is_some() {
+            self.traced_at = first.at;
+        }
     }
 
     /// Returns the id of the next event. If that begins an incident, it is `version`.
@@ -364,5 +369,15 @@ mod tests {
         assert_eq!(id(100, r#"{"node":{"node":"n1","state":"lost"}}"#), "99");
         assert_eq!(id(102, failure), "102");
         assert_eq!(id(130, r#"{"fencing":{"node":"n1"}}"#), "99");
+    }
+
+    #[test]
+    fn steady_changes_without_consequences_are_forgotten() {
+        let mut incidents = Incidents::default();
+        for second in 0..=Millis::try_from(FACTS_MAX).expect("a small number") + 10 {
+            let fact = journal::Fact::Configuration(vec!["web".to_owned()]);
+            incidents.follow(&[Entry { at: second * 1000, fact }]);
+        }
+        assert_eq!(incidents.facts.entries().len(), 10);
     }
 }
