@@ -26,6 +26,8 @@ pub(crate) struct Causes {
     /// Hosts whose executor was killed, or whose executor, controller or CIB manager was frozen, which pacemakerd then kills. The
     /// controller ends without some results, or before it has stored them.
     losing_results: BTreeSet<Host>,
+    /// Members whose controller was killed, or may have ended with `shutdown-escalation`.
+    ended: BTreeSet<Host>,
     /// Resources whose histories a user has deleted.
     cleaned: BTreeSet<Resource>,
     /// Members that have had the connection to the remote node. Empty if nobody reports them.
@@ -79,6 +81,9 @@ impl Causes {
         {
             self.losing_results.insert(host);
         }
+        if let Step::Kill(host, Daemon::Cib | Daemon::Controller) = step {
+            self.ended.insert(host);
+        }
         match step {
             // fence devices stop when their history is deleted, and without stickiness their new place can change the balance
             Step::Run(_, Command::Cleanup(None) | Command::Refresh(None)) if is_loose => self.is_general = true,
@@ -97,7 +102,10 @@ impl Causes {
             }
             Step::Freeze(host, daemon) if daemon != Daemon::Corosync => drop(self.hosts.insert(host)),
             // resources that take longer to stop are left to fencing
-            Step::Stop(host) if configuration.time_option("shutdown-escalation").is_some() => self.record_loss(host),
+            Step::Stop(host) if configuration.time_option("shutdown-escalation").is_some() => {
+                self.ended.insert(host);
+                self.record_loss(host);
+            }
             Step::Freeze(host, _) | Step::PowerOff(host) | Step::Split(host) | Step::Remove(host) => {
                 self.record_loss(host);
             }
@@ -175,7 +183,17 @@ impl Causes {
     /// with a daemon or with the connection to the remote node.
     pub(crate) fn may_lose_result(&self, resource: Resource, host: Host) -> bool {
         let has_lost_member = self.has_lost_controller || self.hosts.iter().any(|other| *other != Host::REMOTE);
-        self.cleaned.contains(&resource) || self.has_lost_daemon(host) || (host == Host::REMOTE && has_lost_member)
+        self.cleaned.contains(&resource)
+            || self.has_lost_daemon(host)
+            || self.has_lost_witnesses(host)
+            || (host == Host::REMOTE && has_lost_member)
+    }
+
+    /// Returns whether a member's controller and another one have ended. The DC takes an action without a result for failed, but
+    /// that knowledge can end with it.
+    fn has_lost_witnesses(&self, host: Host) -> bool {
+        let mut lost = self.ended.union(&self.unreachable);
+        self.ended.contains(&host) && lost.any(|other| *other != host && *other != Host::REMOTE)
     }
 
     /// Returns whether a host's executor was killed, or a daemon there was frozen that its results need.
