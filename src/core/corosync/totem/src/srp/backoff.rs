@@ -91,14 +91,13 @@ impl Record {
         }
     }
 
-    /// Counts an attempt to join that has failed at once. Returns whether that has happened too often to be chance.
-    fn record_quick_failure(&mut self) -> bool {
-        self.quick_failures = self.quick_failures.saturating_add(1);
-        self.quick_failures > QUICK_FAILURES_MAX
-    }
+    /// Starts a backoff that is twice as long as the last one, except after the first few attempts that cost the ring little time.
+    fn record_failed_attempt(&mut self, was_costly: bool, has_majority: bool, now: Nanos, config: &Config) {
+        if !was_costly && self.quick_failures < QUICK_FAILURES_MAX {
+            self.quick_failures += 1;
+            return;
+        }
 
-    /// Starts a backoff that is twice as long as the last one.
-    fn record_failed_attempt(&mut self, has_majority: bool, now: Nanos, config: &Config) {
         self.failed_attempts = self.failed_attempts.saturating_add(1);
         let doublings =
             if has_majority { self.failed_attempts } else { self.failed_attempts.min(MINORITY_DOUBLINGS_MAX) };
@@ -171,12 +170,10 @@ impl Backoffs {
             let record = self.records.entry(node).or_default();
             record.last_heard = None;
             record.reach = None;
-            match ring.old_members.contains(&node) {
-                true if self.has_majority => record.record_exclusion(ring.old_seq, now, config),
-                false if was_costly || record.record_quick_failure() => {
-                    record.record_failed_attempt(self.has_majority, now, config);
-                }
-                _ => {}
+            if !ring.old_members.contains(&node) {
+                record.record_failed_attempt(was_costly, self.has_majority, now, config);
+            } else if self.has_majority {
+                record.record_exclusion(ring.old_seq, now, config);
             }
         }
     }
