@@ -7,8 +7,8 @@
 #include <errno.h>
 
 /*
- * Waits until the manager has finished an upgrade. The reference's answers at once, and again after the request has passed
- * through the cluster. A call that gets this second answer fails with ENOMSG, and its own answer is then the next stray one.
+ * Waits until no answer to an upgrade is left. The reference's manager answers twice: at once, and after the request has
+ * passed through the cluster. A later call that reads the second answer fails with ENOMSG. The program's alarm limits the wait.
  */
 static void await_upgrade(cib_t *cib)
 {
