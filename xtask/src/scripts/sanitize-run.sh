@@ -10,10 +10,9 @@ esac
 # Unlike LD_PRELOAD, the loader's option does not reach the agents that the program starts.
 preload=$here/libasan.so
 for library in $("$loader" --library-path "$search" --list "$1" | awk '$2 == "=>" { print $3 }'); do
-  sanitized=$here/${library##*/}
-  if [ -e "$sanitized" ] && grep -qF /rustc/ "$library"; then
-    preload=$preload:$sanitized
-    readlink "$sanitized" >> "$here/loaded"
+  if sanitized=$(readlink "$here/sonames/${library##*/}") && grep -qF /rustc/ "$library"; then
+    preload=$preload:$here/$sanitized
+    echo "$sanitized" >> "$here/loaded"
   fi
 done
 
