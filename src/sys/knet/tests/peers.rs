@@ -77,6 +77,21 @@ fn wait(ends: &mut [End; 2], holds: impl Fn(&[End; 2]) -> bool) {
     }
 }
 
+/// Waits until both ends have found the MTU. Until then, a change of libknet's settings can wait for a probe that the other end
+/// does not answer, because it runs in the same thread.
+fn await_mtu(ends: &mut [End; 2]) {
+    let status = |end: &End| end.links.link_status(end.other(), 0).unwrap();
+    wait(ends, |[one, other]| status(one) == status(other) && status(one).mtu > 1500);
+}
+
+/// Waits until both ends have new pongs. New keys make libknet probe the MTU again, and such a wait can take the link down.
+fn await_pongs(ends: &mut [End; 2]) {
+    let pongs = |end: &End| end.links.link_statistics(end.other(), 0).unwrap().rx_pong_packets;
+    let before = ends.each_ref().map(pongs);
+    let is_up = |(end, before): (&End, _)| pongs(end) > before + 1 && end.links.is_reachable(end.other()) == Some(true);
+    wait(ends, |ends| ends.iter().zip(before).all(is_up));
+}
+
 /// Waits for the next frame of an end. `what` describes it in the panic message.
 fn next(ends: &mut [End; 2], at: usize, what: &str) -> Vec<u8> {
     let start = Instant::now();
@@ -148,18 +163,22 @@ fn frames_arrive_while_keys_change() {
     let crypto = Crypto { model: "openssl", cipher: "aes256", hash: "sha256", key: &old };
     let mut ends = connect(Protocol::Udp, &crypto, &NONE);
     let changed = Crypto { model: "openssl", cipher: "aes128", hash: "sha1", key: &new };
+    await_mtu(&mut ends);
     ends.iter_mut().for_each(|end| end.links.set_crypto(&changed, 2).unwrap());
     for turned in 0..2 {
         ends[turned].links.use_crypto(2).unwrap();
+        await_pongs(&mut ends);
         exchange_frames(&mut ends, "one of both keys");
     }
     ends.iter_mut().for_each(|end| end.links.set_crypto(&CLEAR, 1).unwrap());
+    await_pongs(&mut ends);
     exchange_frames(&mut ends, "new keys");
 }
 
 #[test]
 fn disabled_links_and_nodes_without_links_can_be_removed() {
     let mut ends = connect(Protocol::Udp, &CLEAR, &NONE);
+    await_mtu(&mut ends);
     for end in &mut ends {
         let other = end.other();
         assert!(end.links.remove_node(other).is_err(), "it has a link");
@@ -174,7 +193,7 @@ fn disabled_links_and_nodes_without_links_can_be_removed() {
 #[test]
 fn both_implementations_count_the_same_traffic() {
     let mut ends = connect(Protocol::Udp, &CLEAR, &NONE);
-    wait(&mut ends, |[one, other]| one.links.link_status(NodeId(2), 0) == other.links.link_status(NodeId(1), 0));
+    await_mtu(&mut ends);
     exchange_frames(&mut ends, "counted");
     let counted = [0, 1].map(|end| ends[end].links.link_statistics(ends[end].other(), 0).unwrap());
     let data = |at: usize| (counted[at].tx_data_packets, counted[at].tx_data_bytes);
@@ -204,6 +223,7 @@ fn pings_are_sent_during_a_flood_of_packets() {
 fn the_last_frame_of_a_peer_arrives_although_its_port_is_reported_as_closed() {
     let mut ends = connect(Protocol::Udp, &CLEAR, &NONE);
     exchange_frames(&mut ends, "before");
+    await_mtu(&mut ends);
     let [mut staying, mut leaving] = ends;
 
     let last = frame(0, 100, 7);
