@@ -4,10 +4,13 @@
 mod common;
 
 use common::Echo;
+use std::io::{BufRead, BufReader, stdin};
+use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::time::Duration;
 use sys_qb::{Client, Errno};
+use testkit::library::child_arguments;
 
 /// Long enough that many signals arrive while a message is copied.
 const LONG: usize = 200_000;
@@ -32,10 +35,24 @@ extern "C" fn call_in_handler(_signal: libc::c_int) {
     count.fetch_add(1, SeqCst);
 }
 
+/// Prints the name of a service, and runs it until the input ends.
+#[test]
+#[ignore = "child program"]
+fn serve() {
+    let echo = Echo::start("signals");
+    eprintln!("{}", echo.name);
+    stdin().lines().for_each(drop);
+}
+
 #[test]
 fn each_call_gets_its_own_reply() {
-    let echo = Echo::start("signals");
-    let client = CLIENT.get_or_init(|| Client::connect(&echo.name, 1 << 20).unwrap());
+    // As a thread, the server could wait for a lock of malloc(3) that the interrupted call holds.
+    let mut server = Command::new(std::env::current_exe().unwrap());
+    server.args(child_arguments("serve")).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped());
+    let mut server = server.spawn().unwrap();
+    let name = BufReader::new(server.stderr.as_mut().unwrap()).lines().next().unwrap().unwrap();
+
+    let client = CLIENT.get_or_init(|| Client::connect(&name, 1 << 20).unwrap());
     // SAFETY: signal(2): the handler only uses the client, which is made for that, and atomics
     let caller = unsafe {
         libc::signal(libc::SIGUSR1, call_in_handler as *const () as usize);
@@ -65,6 +82,7 @@ fn each_call_gets_its_own_reply() {
         }
     });
 
+    assert!(server.wait().unwrap().success());
     assert!(is_all_right);
     assert_eq!(WRONG.load(SeqCst), 0);
     assert!(RIGHT.load(SeqCst) > NESTED_CALLS / 2, "{REFUSED:?} calls were refused");
