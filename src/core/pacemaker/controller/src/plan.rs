@@ -25,7 +25,7 @@ use crate::{
 };
 use core_cib_model::values::NodeName;
 use core_messages::{cib::CallOptions, exit, scheduler};
-use core_status::{Doubt, ReadAttributes, set_cluster_option, without_instance};
+use core_status::{Doubt, ReadAttributes, mark_awaited_nodes, set_cluster_option, without_instance};
 use core_types::{Level, Now};
 use core_xml::Document;
 use std::time::Duration;
@@ -207,6 +207,7 @@ impl Plan {
 
         let doubts = find_doubts(&cib, in_flight, fencing, context);
         Doubt::write_all(&doubts, &mut cib);
+        mark_awaited_nodes(&mut cib, |node| context.remote_nodes.is_awaited(node, context.now.monotonic));
 
         let root = cib.root();
         cib.set_attribute(root, "dc-uuid", &context.own.node.to_string());

@@ -17,12 +17,22 @@ struct ConnectionHost {
     lost_at: Option<Duration>,
 }
 
+/// A controller's wait for a remote node that has shut down in order.
+#[derive(Clone, Debug)]
+struct Wait {
+    watcher: NodeName,
+    /// The monotonic time at which it ends without a notice.
+    until: Duration,
+}
+
 /// Known remote nodes, with whether they are up.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RemoteNodes {
     nodes: BTreeMap<NodeName, bool>,
     /// By the name of the remote node.
     hosts: BTreeMap<String, ConnectionHost>,
+    /// By the name of the remote node.
+    waits: BTreeMap<String, Wait>,
 }
 
 impl RemoteNodes {
@@ -99,6 +109,28 @@ impl RemoteNodes {
     /// Returns whether a remote node with this `uptime` has run since the host of its last connection was lost.
     pub(crate) fn has_outlived_host(&self, node: &str, uptime: Duration, now: Duration) -> bool {
         self.hosts.get(node).and_then(|host| host.lost_at).is_some_and(|lost_at| uptime >= now.saturating_sub(lost_at))
+    }
+
+    /// Records that the controller on `watcher` waits for a node, at most until a monotonic time.
+    pub(crate) fn begin_wait(&mut self, node: &str, watcher: &str, until: Duration) {
+        self.waits.insert(node.to_owned(), Wait { watcher: watcher.into(), until });
+    }
+
+    /// Records that nobody waits for a node any more.
+    pub(crate) fn end_wait(&mut self, node: &str) {
+        self.waits.remove(node);
+    }
+
+    /// Ends the waits of a controller that has left. Returns whether there were any.
+    pub(crate) fn end_waits_of(&mut self, watcher: &str) -> bool {
+        let count = self.waits.len();
+        self.waits.retain(|_, wait| wait.watcher != watcher);
+        self.waits.len() < count
+    }
+
+    /// Returns whether a controller waits for a node's return at this monotonic time.
+    pub(crate) fn is_awaited(&self, node: &str, now: Duration) -> bool {
+        self.waits.get(node).is_some_and(|wait| now < wait.until)
     }
 
     /// Adds the remote nodes and guests in a CIB to the known ones, and removes those that it lacks. Known nodes keep

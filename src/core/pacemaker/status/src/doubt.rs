@@ -4,9 +4,12 @@
 //! list is never stored in the CIB. Even an empty one says that the controller understands holds in a graph.
 
 use crate::{Input, NodeIndex, Role, RscId, Status};
+use core_cib_model::status::NodeState;
 use core_xml::{Document, Element};
 
 const LIST: &str = "doubts";
+/// The attribute of a `node_state` that [`mark_awaited_nodes`] sets.
+pub(crate) const AWAITED: &str = "awaited";
 
 /// A resource whose history on a node may be out of date.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -66,6 +69,15 @@ impl Doubt {
 
 fn find_list(cib: &Document) -> Option<Element> {
     cib.child(cib.child(cib.root(), Some("status"))?, Some(LIST))
+}
+
+/// Marks the remote nodes in a scheduler input that have shut down in order and do not listen yet. Their connections stay stopped.
+pub fn mark_awaited_nodes(cib: &mut Document, is_awaited: impl Fn(&str) -> bool) {
+    let states = NodeState::all_in(cib).filter(|state| state.id().is_some_and(&is_awaited));
+    let states: Vec<Element> = states.map(NodeState::element).collect();
+    for state in states {
+        cib.set_attribute(state, AWAITED, "true");
+    }
 }
 
 /// Returns whether the controller that has sent an input can hold actions back.

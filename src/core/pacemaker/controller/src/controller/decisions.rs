@@ -53,6 +53,9 @@ impl Controller {
             Decision::RemoveController(name) => {
                 self.parts.jobs.forget_node(&name);
                 self.parts.fencing.outdate_fencing_requests(&name);
+                if self.remote_nodes.end_waits_of(&name) {
+                    self.step(|_, context| context.abort_transition("Nobody waits for a remote node any more"));
+                }
             }
             Decision::DeclareLost(id) => self.step(|parts, context| declare_lost(id, &parts.run, context)),
 
@@ -83,6 +86,7 @@ impl Controller {
             Decision::RecordFencing(node) => self.step(|parts, context| {
                 parts.in_flight.forget_node(&node, context);
                 parts.fencing.forget_report(&node);
+                parts.remotes.absences.end(&node, context);
                 if context.evidence.record_fencing(&node) {
                     context.abort_transition("The source of a migration was fenced");
                 }

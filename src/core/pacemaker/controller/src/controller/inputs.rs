@@ -199,7 +199,11 @@ impl Controller {
 
             let found = findings(notification);
             if !is_replacement(notification) {
-                controller.evidence.record_change(&Histories::of_change(notification, &found, &controller.peers));
+                let results = Histories::of_change(notification, &found, &controller.peers);
+                controller.evidence.record_change(&results);
+                controller.step(|parts, context| {
+                    parts.remotes.absences.handle_cib_change(notification, &results, context);
+                });
                 for (id, resource, entry) in found.iter().filter_map(|found| found.patched_digests(notification)) {
                     let node = controller.peers.name_of(id).unwrap_or(id);
                     controller.parts.executor.adopt_digests(node, resource, notification, entry);

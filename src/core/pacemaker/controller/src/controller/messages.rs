@@ -9,7 +9,7 @@ use crate::{
     load::Throttle,
     membership::mark_ready,
     message::Message,
-    remote::{handle_remote_state, handle_return_notice},
+    remote::{handle_absence_notice, handle_remote_state},
     remote_nodes::RemoteState,
     report::Report,
     requests::{
@@ -166,7 +166,7 @@ impl Controller {
                 parts.fencing.handle_watchdog_notice(sender, message);
                 handle_deletion_notice(sender, message, context);
                 handle_retirement_notice(message, context);
-                handle_return_notice(message, context);
+                handle_absence_notice(sender, message, &parts.run, context);
                 parts.executor.handle_intent_notice(sender, message, context);
                 let reports = Report::read_all(message);
                 for report in &reports {

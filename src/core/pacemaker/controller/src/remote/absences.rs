@@ -1,28 +1,39 @@
-//! Notices the return of a remote node or guest that has shut down in order, as for a reboot. Upstream has no counterpart: its DC
-//! expects the node's loss, so it connects again only after an unrelated event.
+//! Waits for a remote node or guest that has shut down in order, as for a reboot. Upstream has no counterpart: its DC expects the
+//! node's loss, and connects again at the next unrelated event. That is too late after a short reboot. During a long one, the
+//! connection's start fails, and the cluster resets the node.
 //!
-//! The DC must not simply plan again. The connection's start would fail during a long reboot, and the cluster would reset the node.
-//! So the controller that had the connection tries the node's port, and tells the DC once that is open. It does not register there,
-//! because that would take over a newer connection.
+//! So the controller that had the connection tells all others that it waits for the node, and their plans leave the connection
+//! stopped. It tries the node's port, and ends the wait once that is open. It does not register there, because that would take over
+//! a newer connection.
+//!
+//! A wait lasts no longer than `cluster-recheck-interval`, and ends with anything that may bring the node back at another address.
 
+use super::operations::endpoint;
 use crate::{
     context::Context,
+    history::{Histories, HistoryEntry, Origin},
     interface::{Action, RemoteAction},
     message::Message,
+    operation::Operation,
+    state::State,
     timers::Timer,
+    transition::Run,
 };
-use core_messages::controller::task;
+use core_messages::{cib::concerns, controller::task, departure::Departure};
+use core_status::Task;
 use core_types::Level;
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
-/// The attribute of a notice with the name of a node that is back. Upstream ignores it.
+/// The attribute of a notice with the name of a node that the sender waits for. Upstream ignores it.
+const IS_AWAITED: &str = "awaited_remote_node";
+/// The same for a node whose wait has ended.
 const HAS_RETURNED: &str = "returned_remote_node";
 /// Time between two tries of a port.
 const INTERVAL: Duration = Duration::from_secs(2);
 /// Maximum time for one try.
 const TIMEOUT: Duration = Duration::from_secs(5);
-/// Time for which a node is awaited, unless `cluster-recheck-interval` is longer. The recheck then tries to connect anyway.
+/// Time for which a node is awaited if `cluster-recheck-interval` is 0.
 const PATIENCE: Duration = Duration::from_secs(15 * 60);
 
 /// The remote nodes that have asked this controller to let them shut down, by name.
@@ -33,27 +44,54 @@ pub(crate) struct Absences(BTreeMap<String, Absence>);
 enum Absence {
     /// The node's connection has yet to stop.
     Announced,
-    /// The node's port is tried until this time.
-    Awaited { address: String, port: u16, until: Duration, is_trying: bool },
+    /// The node's port is tried until this time. `container` is the resource that runs a guest.
+    Awaited { address: String, port: u16, container: Option<String>, until: Duration, is_trying: bool },
 }
 
 impl Absences {
-    /// Records that a node has asked to shut down.
-    pub(super) fn announce(&mut self, node: &str) {
-        self.0.insert(node.to_owned(), Absence::Announced);
+    /// Records that a node has asked to shut down. The DC hears of it now, because the result of the stop could overtake a notice.
+    pub(super) fn announce(&mut self, node: &str, context: &mut Context) {
+        if context.depart(Departure::ReconnectComesFirst, node) {
+            self.0.insert(node.to_owned(), Absence::Announced);
+            context.send(Message::to_all(task::NOOP).with(IS_AWAITED, node));
+        }
     }
 
-    /// Forgets a node, because the cluster connects to it again.
-    pub(super) fn end(&mut self, node: &str) {
-        self.0.remove(node);
+    /// Stops waiting for a node, so that the DC has it connected again. Does nothing unless it is awaited.
+    pub(crate) fn end(&mut self, node: &str, context: &mut Context) {
+        if self.0.remove(node).is_some() {
+            context.send(Message::to_all(task::NOOP).with(HAS_RETURNED, node));
+        }
     }
 
-    /// Begins to wait for a node whose connection stops, if the node has asked for that.
-    pub(super) fn handle_stop(&mut self, node: &str, (address, port): (String, u16), context: &mut Context) {
-        let Some(absence @ Absence::Announced) = self.0.get_mut(node) else { return };
-        let until = context.now.monotonic + context.options.recheck_interval.max(PATIENCE);
-        *absence = Absence::Awaited { address, port, until, is_trying: false };
+    /// Begins to try the port of a node whose connection stops, if the node has asked for that.
+    pub(super) fn handle_stop(&mut self, stop: &Operation, context: &mut Context) {
+        let Some(absence @ Absence::Announced) = self.0.get_mut(&stop.resource) else { return };
+        let (address, port) = endpoint(stop, context);
+        let container = stop.meta("container").map(str::to_owned);
+        *absence = Absence::Awaited { address, port, container, until: end_of_wait(context), is_trying: false };
+
+        // The time counts from here, however long the node's resources took to stop.
+        context.send(Message::to_all(task::NOOP).with(IS_AWAITED, &stop.resource));
         schedule_try(context);
+    }
+
+    /// Ends the waits that a change of the CIB has overtaken: the resources were edited, a connection starts, or a guest is restarted.
+    pub(crate) fn handle_cib_change(&mut self, notification: &Document, results: &Histories, context: &mut Context) {
+        if self.0.is_empty() {
+            return;
+        }
+
+        let is_edited = concerns(notification, "/cib/configuration/resources");
+        let entries = || results.iter().flat_map(|(_, entries)| entries);
+        let overtaken = self.0.iter().filter(|(node, absence)| {
+            is_edited || entries().any(|entry| entry.origin == Origin::Executor && absence.ends_with(node, entry))
+        });
+
+        let overtaken: Vec<String> = overtaken.map(|(node, _)| node.clone()).collect();
+        for node in overtaken {
+            self.end(&node, context);
+        }
     }
 
     /// Tries the port of each awaited node, unless a try is under way.
@@ -67,25 +105,41 @@ impl Absences {
         }
     }
 
-    /// Tells the DC about a node whose port is open. Otherwise tries again, until the time is up.
+    /// Ends the wait for a node whose port is open. Otherwise tries again, until the time is up.
     pub(crate) fn handle_port(&mut self, node: &str, is_open: bool, context: &mut Context) {
         let Some(Absence::Awaited { until, is_trying, .. }) = self.0.get_mut(node) else { return };
-        if !is_open && context.now.monotonic < *until {
+        if is_open {
+            let text = format!("Pacemaker Remote node {node} is listening again");
+            context.log(Level::Notice, "remote_node_returned", text);
+            self.end(node, context);
+        } else if context.now.monotonic < *until {
             *is_trying = false;
             schedule_try(context);
-            return;
-        }
-
-        self.end(node);
-        if is_open {
-            context.log(
-                Level::Notice,
-                "remote_node_returned",
-                format!("Pacemaker Remote node {node} is listening again"),
-            );
-            context.send(Message::to_all(task::NOOP).with(HAS_RETURNED, node));
+        } else if context.options.recheck_interval.is_zero() {
+            // The administrator wants no plan without an event. The other controllers' waits run out by themselves.
+            self.0.remove(node);
+        } else {
+            self.end(node, context);
         }
     }
+}
+
+impl Absence {
+    /// Returns whether a new operation makes it pointless to try the port of this `node`.
+    fn ends_with(&self, node: &str, entry: &HistoryEntry) -> bool {
+        let is_container = matches!(self, Absence::Awaited { container: Some(id), .. } if id == entry.resource);
+        if is_container {
+            return matches!(entry.task, Task::Start | Task::Stop);
+        }
+
+        entry.resource == node && matches!(entry.task, Task::Start | Task::MigrateFrom)
+    }
+}
+
+/// Returns the monotonic time at which a wait ends that begins now.
+fn end_of_wait(context: &Context) -> Duration {
+    let recheck = context.options.recheck_interval;
+    context.now.monotonic + if recheck.is_zero() { PATIENCE } else { recheck }
 }
 
 fn schedule_try(context: &mut Context) {
@@ -94,9 +148,26 @@ fn schedule_try(context: &mut Context) {
     }
 }
 
-/// Has the DC plan again if a message says that a remote node is back.
-pub(crate) fn handle_return_notice(message: &Document, context: &mut Context) {
-    if context.leads && message.attribute(message.root(), HAS_RETURNED).is_some() {
-        context.abort_transition("Pacemaker Remote node returned");
+/// Records a message that begins or ends the wait for a remote node. The DC plans again at the end.
+pub(crate) fn handle_absence_notice(sender: &str, message: &Document, run: &Run, context: &mut Context) {
+    if let Some(node) = message.attribute(message.root(), IS_AWAITED) {
+        let until = end_of_wait(context);
+        context.remote_nodes.begin_wait(node, sender, until);
     }
+
+    if let Some(node) = message.attribute(message.root(), HAS_RETURNED) {
+        context.remote_nodes.end_wait(node);
+        if context.leads && (context.state == State::Planning || !has_unwatched_absence(run, context)) {
+            context.abort_transition("Pacemaker Remote node returned");
+        }
+    }
+}
+
+/// Returns whether upstream's controller has just closed a connection. It waits for no node, so a plan could hit that one's reboot.
+fn has_unwatched_absence(run: &Run, context: &Context) -> bool {
+    run.started_steps().any(|step| {
+        let is_down = |node: &String| context.remote_nodes.find(node).is_some_and(|(_, is_up)| !is_up);
+        let is_upstream = context.peers.find(&step.node).is_some_and(|peer| peer.is_upstream());
+        step.task == Task::Stop && is_upstream && step.downed.iter().any(is_down)
+    })
 }

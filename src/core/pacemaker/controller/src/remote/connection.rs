@@ -346,6 +346,7 @@ impl Remotes {
     /// histories.
     fn drop_connection(&mut self, node: &str, executor: &mut Executor, context: &mut Context) {
         self.set_phase(node, Phase::Closed);
+        self.absences.end(node, context);
         context.decide(RemoteDecision::CloseSessions(node.to_owned()));
         executor.forget_executor(node, context);
     }

@@ -36,7 +36,7 @@ impl Remotes {
         let (node, timeout) = (operation.resource.clone(), operation.timeout.unsigned_abs());
         match operation.task {
             Task::Start | Task::MigrateFrom => {
-                self.absences.end(&node);
+                self.absences.end(&node, context);
                 self.open_connection(number, executor, context);
             }
             Task::Monitor => self.run_connection_monitor(number, executor, context),
@@ -45,7 +45,7 @@ impl Remotes {
                 context.start_timer(timer, Duration::from_millis(u64::from(timeout / 2)));
             }
             Task::Stop => {
-                self.absences.handle_stop(&node, endpoint(operation, context), context);
+                self.absences.handle_stop(operation, context);
                 self.close_connection(number, executor, context);
             }
             Task::MigrateTo => {

@@ -166,7 +166,7 @@ fn handle_remote_shutdown(node: &str, remotes: &mut Remotes, context: &mut Conte
         context.log(Level::Notice, FUNCTION, text);
         return send_proxy_message(node, &ProxyMessage::ShutdownRefused, context);
     }
-    remotes.absences.announce(node);
+    remotes.absences.announce(node, context);
     context.set_node_attribute(node, stop::ATTRIBUTE, Some(&context.now.epoch.to_string()));
     send_proxy_message(node, &ProxyMessage::ShutdownAccepted, context);
 }

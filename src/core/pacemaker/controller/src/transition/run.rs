@@ -151,7 +151,8 @@ impl Run {
         };
     }
 
-    fn started_steps(&self) -> impl Iterator<Item = &Step> {
+    /// Returns the actions that were started, whether or not they have ended.
+    pub(crate) fn started_steps(&self) -> impl Iterator<Item = &Step> {
         self.started.iter().filter_map(|number| self.graph.as_ref()?.step(*number))
     }
 

@@ -70,7 +70,10 @@ fn a_stop_after_a_migration_waits_half_its_timeout_for_the_other_node() {
 
 /// Returns an idle cluster that has stopped the connection, as it had planned.
 fn disconnected(is_on_request: bool) -> Cluster {
-    let mut cluster = connected();
+    disconnect(connected(), is_on_request)
+}
+
+fn disconnect(mut cluster: Cluster, is_on_request: bool) -> Cluster {
     if is_on_request {
         let request = parse("<notify lrmd_ipc_op='shutdown_req' lrmd_ipc_session='0'/>");
         cluster.with(2, |controller, now| controller.handle_executor_event(Some("far"), &request, now));
@@ -114,6 +117,78 @@ fn a_node_is_awaited_only_after_its_own_request_and_not_forever() {
     let mut cluster = disconnected(true);
     let tries = (0..1000).take_while(|_| answer_try(&mut cluster, false)).count();
     assert_eq!(tries, 15 * 60 / 2);
+}
+
+/// Returns whether the DC's plan starts the connection.
+fn would_connect(cluster: &Cluster) -> bool {
+    let plan = core_scheduler::schedule(cluster.planned(), core_scheduler::Settings::default());
+    plan.pending_actions().iter().any(|action| action.contains("far_start_0"))
+}
+
+/// Returns a cluster whose remote node reboots, and whose DC plans for another reason.
+fn rebooting() -> Cluster {
+    let mut cluster = disconnected(true);
+    cluster.set_option("stonith-enabled", "false");
+    cluster
+}
+
+#[test]
+fn reconnect_comes_first_prevents_a_connection_to_a_node_that_still_reboots() {
+    let mut cluster = rebooting();
+    assert!(answer_try(&mut cluster, false));
+    assert!(!would_connect(&cluster));
+
+    assert!(answer_try(&mut cluster, true));
+    assert!(would_connect(&cluster));
+
+    let mut cluster = rebooting();
+    cluster.set_option("disabled-safeguards", "ReconnectComesFirst");
+    assert!(would_connect(&cluster));
+}
+
+#[test]
+fn the_return_of_another_node_does_not_end_a_wait() {
+    let mut cluster = rebooting();
+    cluster.plan_request = None;
+    let notice = "<m t='crmd' subt='request' crm_task='noop' crm_sys_to='crmd' crm_sys_from='crmd' reference='1' \
+                  returned_remote_node='near'/>";
+    cluster.with(1, |controller, now| controller.handle_peer_message("n3", parse(notice), now));
+    cluster.run_until_idle();
+    assert!(!would_connect(&cluster));
+}
+
+#[test]
+fn a_new_dc_goes_on_waiting_for_a_node() {
+    let mut cluster = rebooting();
+    cluster.elect(3);
+    assert!(!would_connect(&cluster));
+}
+
+#[test]
+fn a_wait_ends_with_its_watcher_a_fencing_or_an_edit_of_the_resources() {
+    let ends: [fn(&mut Cluster); 3] = [
+        |cluster| cluster.power_off(2),
+        |cluster| cluster.report_fencing("far", "user", true, false),
+        |cluster| cluster.configure("resources", "<primitive id='far' description='moved'/>"),
+    ];
+    for (index, end) in ends.into_iter().enumerate() {
+        let mut cluster = rebooting();
+        end(&mut cluster);
+        cluster.pass_seconds(20);
+        assert!(would_connect(&cluster), "{index}");
+    }
+}
+
+#[test]
+fn a_wait_ends_with_the_recheck_interval() {
+    let mut cluster = connected();
+    cluster.set_option("cluster-recheck-interval", "60s");
+    let mut cluster = disconnect(cluster, true);
+    cluster.set_option("stonith-enabled", "false");
+
+    let tries = (0..1000).take_while(|_| answer_try(&mut cluster, false)).count();
+    assert_eq!(tries, 60 / 2);
+    assert!(would_connect(&cluster));
 }
 
 #[test]

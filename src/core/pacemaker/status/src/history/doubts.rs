@@ -160,7 +160,7 @@ fn has_arrived_unseen(status: &Status, doubt: &Doubt, node: NodeIndex) -> bool {
 }
 
 /// Returns whether a connection is down without a failure.
-fn is_closed(status: &Status, connection: RscId) -> bool {
+pub(super) fn is_closed(status: &Status, connection: RscId) -> bool {
     status[connection].running_on.is_empty() && !status[connection].is(RscFlags::FAILED)
 }
 

@@ -140,6 +140,12 @@ impl Reader<'_> {
                 status.require(container, Task::Stop, node);
             }
         }
+        let input = status.input.clone();
+        for state in NodeState::all_in(&input.cib).filter(|state| state.is_remote()) {
+            if let Some(node) = node_of(status, state) {
+                node_state::await_return(status, node, state);
+            }
+        }
         for node in status.nodes.to_vec() {
             if !status.is_guest_or_remote(node) {
                 continue;

@@ -1,14 +1,18 @@
 //! Reads the state of nodes: whether they are online, and whether they must be fenced.
 
-use super::presence::{Membership, Presence};
+use super::{
+    doubts::is_closed,
+    presence::{Membership, Presence},
+};
 use crate::{
     Intent, NoQuorumPolicy, Node, NodeIndex, NodeKind, Role, RscFlags, Standby, Status, Trust,
-    config::add_node_attributes,
+    config::add_node_attributes, doubt::AWAITED,
 };
 use core_cib_model::{
     status::NodeState,
     values::{INFINITY, is_true},
 };
+use core_messages::departure::Departure;
 use core_types::Level;
 
 /// Reads the `node_state` of a node. A remote node must wait for most of it until the state of its connection is known.
@@ -101,6 +105,14 @@ pub(super) fn follow_connection(status: &mut Status, id: NodeIndex) {
     }
     node.online = (node.online || is_started) && outage.is_none();
     node.remote.requires_reset = outage.unwrap_or(node.remote.requires_reset);
+}
+
+/// Keeps the connection to a remote node or guest stopped while that node reboots. Its start would fail, and get the node reset.
+pub(super) fn await_return(status: &mut Status, node: NodeIndex, state: NodeState<'_>) {
+    let Some(connection) = status[node].connection.filter(|_| state.text(AWAITED).is_some()) else { return };
+    if is_closed(status, connection) && status.depart(Departure::ReconnectComesFirst, connection, None) {
+        status[node].intent = Intent::Leave;
+    }
 }
 
 /// Reads the attributes of a remote node or guest.
