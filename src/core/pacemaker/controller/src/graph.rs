@@ -8,7 +8,7 @@ use core_cib_model::{
 };
 use core_messages::{controller::TransitionKey, scheduler::ASSUMED_CODE};
 use core_scheduler_base::graph::{Action, ActionKind, Transition};
-use core_status::{Task, split_operation_key};
+use core_status::{IF_UNREACHABLE, Task, split_operation_key};
 use core_types::leading_integer;
 use core_xml::{Document, Element};
 use std::{collections::BTreeMap, time::Duration};
@@ -41,6 +41,8 @@ pub(crate) struct Step {
     /// Whether it has `on-fail=ignore`.
     pub(crate) is_failure_ignored: bool,
     pub(crate) is_unfencing: bool,
+    /// Whether it is an unfencing that is only for a remote node that does not answer.
+    pub(crate) is_for_unreachable: bool,
     /// Whether it only deletes a history from the CIB, which the DC does itself.
     pub(crate) is_cib_only: bool,
     /// The resource's id, with the number of a clone's instance.
@@ -79,6 +81,7 @@ impl Step {
             is_awaited: !meta.get("op_no_wait").is_some_and(|value| core_cib_model::values::is_true(value)),
             is_failure_ignored: has_meta("on_fail", "ignore"),
             is_unfencing: has_meta("stonith_action", "on"),
+            is_for_unreachable: has_meta(IF_UNREACHABLE, "true"),
             is_cib_only: text("mode") == Some("cib"),
             instance: of_resource("long-id").or_else(|| of_resource("id")).unwrap_or_default().to_owned(),
             timeout: millis("timeout"),
@@ -89,6 +92,11 @@ impl Step {
     /// Returns whether it is a monitor that runs once.
     pub(crate) fn is_probe(&self) -> bool {
         self.task == Task::Monitor && split_operation_key(&self.key).is_some_and(|(.., interval)| interval == 0)
+    }
+
+    /// Returns the time after which the start of a connection takes its node for unreachable. The rest is for the unfencing.
+    pub(crate) fn time_to_answer(&self) -> Duration {
+        self.start_delay + self.timeout / 4
     }
 
     /// Returns the id of an operation's resource, which differs for each instance of a clone.

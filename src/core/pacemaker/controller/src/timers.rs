@@ -41,6 +41,8 @@ pub(crate) enum Timer {
     Recheck,
     /// The result of this action of the transition has not arrived.
     Action(i64),
+    /// A fenced remote node has had the time to answer this action, which starts its connection.
+    Silence(i64),
     /// The result of an operation that a member has reported as under way has not arrived.
     InFlight,
     /// An executor has not ended the pending operation with this number.
@@ -122,6 +124,7 @@ impl Timers {
             !matches!(
                 timer,
                 Timer::Action(_)
+                    | Timer::Silence(_)
                     | Timer::Ready(_)
                     | Timer::Scheduler
                     | Timer::InFlight

@@ -344,6 +344,35 @@ fn evidence_outlives_history_leaves_a_retired_remote_node_alone() {
     case.assert_leaves("EvidenceOutlivesHistory", &NOTHING);
 }
 
+/// Returns a service that ran on a remote node until a device with this agent fenced it.
+fn fenced_remote_service(agent: &str) -> Case {
+    let meta = pairs("provides=unfencing");
+    let device = format!(
+        "<primitive id='port' class='stonith' type='{agent}'><meta_attributes id='m'>{meta}</meta_attributes></primitive>"
+    );
+    Case {
+        resources: device + &primitive("web", "") + FAR,
+        constraints: location("web", "far", "100"),
+        doubts: doubt("web", "far", "Started").replace("/>", " fenced='true'/>"),
+        ..Case::default()
+    }
+}
+
+#[test]
+fn a_remote_node_that_may_lack_its_network_is_unfenced_without_a_probe_once_its_failures_are_cleared() {
+    let case = fenced_remote_service("fence_ifmib");
+    assert!(case.has_in_graph("CRM_meta_if_unreachable", "true"));
+    assert!(case.run("none").0.contains(&"fence far".to_owned()));
+
+    let failed = Case { attributes: ["fail-count-far#start_0=1", "", ""], ..case.clone() };
+    let connected = Case { history: vec!["n1 far start 0"], ..case };
+    for case in [failed, connected, fenced_remote_service("fence_scsi")] {
+        let actions = case.run("none").0;
+        assert!(actions.contains(&"web_monitor far".to_owned()), "{actions:?}");
+        assert!(!actions.contains(&"fence far".to_owned()), "{actions:?}");
+    }
+}
+
 /// Returns a stopped service that needs a cloned file system, whose instance on n3 is busy.
 fn busy_instance(home: &str) -> Case {
     Case {

@@ -11,6 +11,9 @@ const LIST: &str = "doubts";
 /// The attribute of a `node_state` that [`mark_awaited_nodes`] sets.
 pub(crate) const AWAITED: &str = "awaited";
 
+/// The meta-attribute of an unfencing that the DC carries out only if the node does not answer the start of its connection.
+pub const IF_UNREACHABLE: &str = "if_unreachable";
+
 /// A resource whose history on a node may be out of date.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Doubt {

@@ -39,7 +39,7 @@ pub use core_agents::split_operation_key;
 pub use core_cib_model::rules::Role;
 pub use demand::{DeferredCheck, Demands, Request, RequiredAction, Runnability, StartRequirement};
 pub use digest::{Difference, Digest, Digested, Digests, digested_parameters, parameters_digest};
-pub use doubt::{Basis, Doubt, Remedy, Unsettled, mark_awaited_nodes};
+pub use doubt::{Basis, Doubt, IF_UNREACHABLE, Remedy, Unsettled, mark_awaited_nodes};
 pub use failcount::{FailCount, Failures};
 pub use history::{Failure, History, HistoryEntry, PARAMETER_CHANGE};
 pub use ids::{DefinitionId, NodeIndex, RscId};

@@ -390,8 +390,8 @@ impl Controller {
             Timer::Attributes => self.step(|parts, context| parts.plan.stop_awaiting_attributes(context)),
             Timer::Delay | Timer::History => self.request_plan("I_PE_CALC"),
             Timer::Quorum => self.step(|parts, context| parts.run.abort_transition("Quorum gained", context)),
-            // A waiting plan continues after every event.
-            Timer::Startup | Timer::Pause(_) | Timer::HeadStart => {}
+            // A waiting plan or action continues after every event.
+            Timer::Startup | Timer::Pause(_) | Timer::HeadStart | Timer::Silence(_) => {}
             Timer::Scheduler => {
                 self.log(Level::Critical, "controld_sched_timeout", "The scheduler did not answer in time");
                 self.exit(exit::FATAL);

@@ -2,7 +2,8 @@
 //!
 //! A node that was fenced from its disks can return without a reboot. Its resources may still run, and its unfencing would give
 //! them the disks back while their replacements use them. The scheduler therefore probes them first. It does not after a
-//! known reboot, because an agent may need the disks to see that its resource is stopped.
+//! known reboot, because an agent may need the disks to see that its resource is stopped. A remote node may also have lost its
+//! network, so the scheduler can have it unfenced if it does not answer ([`core_status::IF_UNREACHABLE`]).
 
 use super::state::Fencing;
 use crate::{context::Context, report::Report};

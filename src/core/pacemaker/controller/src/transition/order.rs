@@ -5,6 +5,7 @@ use crate::{
     graph::{Graph, Step},
     load::Jobs,
     peers::Progress,
+    timers::Timer,
 };
 use core_messages::departure::Departure;
 use core_scheduler_base::graph::{Action, ActionKind, Transition};
@@ -18,6 +19,9 @@ enum Needs {
     /// The node must have joined. If it was fenced from its disks, it stays in the membership for a while, and its resources may
     /// run on.
     Unfencing(String),
+    /// The start of a remote node's connection, which has this number, must still be waiting after its time to answer. A node that
+    /// does answer aborts the transition, and is probed before its unfencing.
+    Silence(Option<i64>),
     /// The node's probes must have ended. One may find a resource that must stop first.
     Shutdown(String),
     /// A free job slot on each of the hosts.
@@ -28,8 +32,12 @@ enum Needs {
 }
 
 impl Needs {
-    fn of(step: &Step) -> Needs {
+    fn of(step: &Step, graph: &Graph) -> Needs {
         match (step.action.kind, &step.task) {
+            (ActionKind::Fencing, _) if step.is_for_unreachable => {
+                let start = graph.operations().find(|other| other.task == Task::Start && other.instance() == step.node);
+                Needs::Silence(start.map(|start| start.action.id))
+            }
             (ActionKind::Fencing, _) if step.is_unfencing => Needs::Unfencing(step.node.clone()),
             (ActionKind::Cluster, Task::Shutdown) => Needs::Shutdown(step.node.clone()),
             (ActionKind::Resource, task) => Needs::Operation {
@@ -76,12 +84,14 @@ pub(super) struct Order {
     probes: BTreeMap<String, Vec<i64>>,
     /// Whether a safeguard holds an action back. It is asked once, so that it logs one line.
     held: BTreeMap<i64, bool>,
+    /// Numbers of the starts whose [`Needs::Silence`] an unfencing waits for.
+    connections: BTreeSet<i64>,
 }
 
 impl Order {
     /// Returns the order of a graph, and its transition with a queue for each kind of needs.
     pub(super) fn new(graph: &Graph) -> (Order, Transition) {
-        let needs: BTreeMap<i64, Needs> = graph.steps().map(|step| (step.action.id, Needs::of(step))).collect();
+        let needs: BTreeMap<i64, Needs> = graph.steps().map(|step| (step.action.id, Needs::of(step, graph))).collect();
 
         let mut probes: BTreeMap<String, Vec<i64>> = BTreeMap::new();
         for step in graph.operations().filter(|step| step.is_probe()) {
@@ -90,8 +100,11 @@ impl Order {
             }
         }
 
+        let start_of = |needs: &Needs| if let Needs::Silence(start) = needs { *start } else { None };
+        let connections = needs.values().filter_map(start_of).collect();
+
         let transition = graph.transition(|action| needs.get(&action.id));
-        (Order { needs, probes, held: BTreeMap::new() }, transition)
+        (Order { needs, probes, held: BTreeMap::new(), connections }, transition)
     }
 
     /// Starts the next ready action whose needs are met. `active` are those of the `started` actions that have not ended.
@@ -119,6 +132,9 @@ impl Order {
                 let peer = context.peers.find(node);
                 peer.is_none_or(|peer| !peer.is_present() || peer.progress() == Progress::Confirmed)
             }
+            Some(Needs::Silence(start)) => {
+                start.is_some_and(|start| active.contains(&start) && !context.timers.is_running(Timer::Silence(start)))
+            }
             Some(Needs::Shutdown(node)) => {
                 let is_ready = self.probes.get(node).is_none_or(|all| all.iter().rev().all(has_ended));
                 let is_held = || context.depart(Departure::ShutdownAwaitsProbes, node);
@@ -128,6 +144,10 @@ impl Order {
                 hosts.iter().all(|host| has_room(host, *is_migration, context))
             }
         });
+        if let Some(action) = next.filter(|action| self.connections.contains(&action.id)) {
+            let time = graph.step(action.id).map_or_default(Step::time_to_answer);
+            context.start_timer(Timer::Silence(action.id), time);
+        }
         if next.is_some() || !active.is_empty() {
             return next;
         }

@@ -191,6 +191,40 @@ fn a_wait_ends_with_the_recheck_interval() {
     assert!(would_connect(&cluster));
 }
 
+/// Returns a cluster that connects to a fenced remote node, whose unfencing waits for its silence.
+fn connecting_to_fenced_node() -> Cluster {
+    let mut cluster = Cluster::with_agents();
+    let start = on_connection("far_start_0", "").replace("'0'", "'20000'").replace("ID", "1");
+    let start = start.replace("CRM_meta_interval='20000'", "CRM_meta_interval='0'");
+    let unfence = "<crm_event id='2' operation='stonith' operation_key='stonith-far-on' on_node='far' on_node_uuid='far'>\
+                   <attributes CRM_meta_stonith_action='on' CRM_meta_if_unreachable='true'/></crm_event>";
+    cluster.fencer_calls.clear();
+    cluster.run_graph(&format!(
+        "<synapse><action_set>{start}</action_set><inputs/></synapse>\
+         <synapse priority='1000000'><action_set>{unfence}</action_set><inputs/></synapse>"
+    ));
+    cluster
+}
+
+#[test]
+fn a_remote_node_that_does_not_answer_is_unfenced_while_its_connection_starts() {
+    let mut cluster = connecting_to_fenced_node();
+    cluster.change_configuration();
+    cluster.pass_seconds(4);
+    assert!(!cluster.has_logged("Requesting fencing (on)"));
+    cluster.pass_seconds(2);
+    assert!(cluster.has_logged("Requesting fencing (on)"));
+}
+
+#[test]
+fn a_remote_node_that_answers_gets_a_new_plan_before_its_unfencing() {
+    let mut cluster = connecting_to_fenced_node();
+    cluster.with(2, |controller, now| controller.handle_remote_connected("far", Ok(()), now));
+    cluster.pass_seconds(10);
+    assert_eq!(cluster.state(1), State::Planning);
+    assert!(!cluster.has_logged("Requesting fencing (on)"));
+}
+
 #[test]
 fn a_join_restores_the_state_of_a_remote_node() {
     let mut cluster = connected();

@@ -1,9 +1,11 @@
 //! The actions that fence and unfence a node. They are optional until something requires them.
 
 use crate::{ActionId, Draft, OrderFlags};
-use core_cib_model::status::names;
+use core_cib_model::{status::names, values::INFINITY};
 use core_messages::{attributes::UNFENCED_ATTRIBUTE, departure::Departure};
-use core_status::{Basis, Digest, Digests, NodeIndex, NodeKind, RscFlags, RscId, Status, Task, Unsettled};
+use core_status::{
+    Basis, Digest, Digests, IF_UNREACHABLE, NodeIndex, NodeKind, RscFlags, RscId, Status, Task, Unsettled,
+};
 use std::borrow::Cow;
 
 const DELAY: &str = "priority-fencing-delay";
@@ -13,6 +15,7 @@ const UNFENCE: &str = "on";
 /// parameters of unfencing devices have changed.
 pub(crate) fn fencing_of(draft: &mut Draft, node: NodeIndex, method: Option<&str>) -> ActionId {
     let method = method.unwrap_or(&draft.status.options.fence_action).to_owned();
+    let is_last_resort = method == UNFENCE && draft.status[node].remote.may_be_cut_off;
     let (name, id) = (draft.status[node].name.clone(), draft.status[node].id.clone());
     let key = format!("stonith-{name}-{method}");
     if let Some(known) = draft.actions.of_cluster(&key) {
@@ -24,6 +27,11 @@ pub(crate) fn fencing_of(draft: &mut Draft, node: NodeIndex, method: Option<&str
     let fence = draft.actions.ensure_for_cluster(&key, Task::Fence, Some(node));
     for (name, value) in [(names::ON_NODE, name), ("on_node_uuid", id), ("stonith_action", method)] {
         draft[fence].add_meta(name, value);
+    }
+    if is_last_resort {
+        // No abort may skip it, because the connection's start would then fail.
+        draft[fence].set_meta(IF_UNREACHABLE, "true".to_owned());
+        draft[fence].priority = INFINITY;
     }
     if draft.status.options.unfencing && add_device_digests(draft, fence, node) && draft.status.can_fence(node) {
         draft[fence].require();
@@ -79,7 +87,7 @@ fn set_delay(draft: &mut Draft, fence: ActionId, node: NodeIndex) {
 /// the node was unfenced.
 fn add_device_digests(draft: &mut Draft, fence: ActionId, node: NodeIndex) -> bool {
     let mut devices = draft.status.resources.all_primitives();
-    devices.retain(|rsc| is_unfencing_device(&draft.status, *rsc));
+    devices.retain(|rsc| draft.status.is_unfencing_device(*rsc));
     let (mut all, mut public, mut has_changed) = (String::new(), String::new(), false);
     for rsc in devices.into_iter().rev() {
         let digests = Digests::of_fence_device(&mut draft.status, rsc, node);
@@ -106,11 +114,6 @@ fn add_device_digests(draft: &mut Draft, fence: ActionId, node: NodeIndex) -> bo
     draft[fence].set_meta("digests-all", all);
     draft[fence].set_meta("digests-secure", public);
     has_changed
-}
-
-fn is_unfencing_device(status: &Status, rsc: RscId) -> bool {
-    let provides = || status.resources.meta(rsc, "provides").is_some_and(|word| word.eq_ignore_ascii_case("unfencing"));
-    status[rsc].is(RscFlags::FENCE_DEVICE) && (status[rsc].is(RscFlags::NEEDS_UNFENCING) || provides())
 }
 
 fn can_unfence(status: &Status, node: NodeIndex) -> bool {

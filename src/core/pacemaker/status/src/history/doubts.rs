@@ -10,11 +10,14 @@ use super::{
     outcome::{Outcome, can_reconnect, merge_role},
 };
 use crate::{
-    Basis, Doubt, HistoryEntry, Intent, Node, NodeIndex, OnFail, Remedy, Role, RscFlags, RscId, Status, Task,
+    Basis, Doubt, Failures, HistoryEntry, Intent, Node, NodeIndex, OnFail, Remedy, Role, RscFlags, RscId, Status, Task,
     Unsettled, without_instance,
 };
 use core_agents::ocf;
 use core_messages::{attributes::UNFENCED_ATTRIBUTE, departure::Departure};
+
+/// Fence agents that only cut a node off from its disks.
+const STORAGE_AGENTS: [&str; 5] = ["fence_brocade", "fence_cisco_mds", "fence_mpath", "fence_sanbox2", "fence_scsi"];
 
 /// Applies and removes the doubts about nodes whose histories have been read. Returns whether there were any.
 pub(super) fn apply_ready(status: &mut Status, doubts: &mut Vec<Doubt>) -> bool {
@@ -51,9 +54,35 @@ fn apply_to_fenced(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
     if status[rsc].is(RscFlags::NEEDS_UNFENCING) && !status[rsc].is_connection && !is_left_to_history(status, rsc, node)
     {
         status.depart(Departure::EvidenceOutlivesHistory, rsc, Some(node));
+        if may_need_unfencing_to_connect(status, node) {
+            status[node].remote.may_be_cut_off = true;
+            return;
+        }
+
         let doubt = Some(doubt.clone());
         status.unsettled.push(Unsettled { rsc, node, remedy: Remedy::Probe, basis: Basis::Survivor, doubt });
     }
+}
+
+/// Returns whether a remote node may have been fenced from the network, and its connection gets a new try.
+///
+/// Such a node looks like one that has lost its disks and is still unreachable. So it stays fenced until the connection's failures
+/// are cleared, by which the administrator or `reconnect_interval` says that it should be back.
+fn may_need_unfencing_to_connect(status: &mut Status, node: NodeIndex) -> bool {
+    let Some(connection) = status[node].connection.filter(|connection| is_closed(status, *connection)) else {
+        return false;
+    };
+
+    let may_cut_network = |rsc: RscId| {
+        let agent = status.resources.definition(rsc).agent.as_deref().unwrap_or_default();
+        status.is_unfencing_device(rsc) && !STORAGE_AGENTS.contains(&agent)
+    };
+    if !status.resources.all_primitives().into_iter().any(may_cut_network) {
+        return false;
+    }
+
+    let hosts = status.nodes.to_vec();
+    hosts.into_iter().all(|host| status.fail_count(host, connection, Failures::Effective, None).count == 0)
 }
 
 fn apply(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
@@ -236,6 +265,14 @@ fn is_left_to_history(status: &Status, rsc: RscId, node: NodeIndex) -> bool {
 }
 
 impl Status {
+    /// Returns whether a resource is a fence device that must unfence nodes.
+    #[must_use]
+    pub fn is_unfencing_device(&self, rsc: RscId) -> bool {
+        let provides =
+            || self.resources.meta(rsc, "provides").is_some_and(|word| word.eq_ignore_ascii_case("unfencing"));
+        self[rsc].is(RscFlags::FENCE_DEVICE) && (self[rsc].is(RscFlags::NEEDS_UNFENCING) || provides())
+    }
+
     /// Returns a second copy of a resource that needs unfencing, if maintenance keeps it active on a node.
     #[must_use]
     pub fn second_copy_in_maintenance(&self, node: NodeIndex) -> Option<RscId> {

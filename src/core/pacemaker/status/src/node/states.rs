@@ -59,4 +59,6 @@ pub struct RemoteState {
     pub was_fenced: bool,
     /// Whether it knows that it is in maintenance.
     pub knows_maintenance: bool,
+    /// Whether resources may have outlived its fencing, but no probe may reach it before its unfencing.
+    pub may_be_cut_off: bool,
 }
