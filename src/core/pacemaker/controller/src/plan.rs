@@ -16,7 +16,7 @@ use crate::{
     interface::Action,
     node_entries::correct_nodes,
     quorum::Quorum,
-    retirement::retire_removed,
+    retirement::{deleted_nodes, retire_removed},
     state::State,
     stop,
     term::Term,
@@ -265,7 +265,9 @@ impl Plan {
 
 /// Returns where the histories in a CIB may be out of date. The operations under way come first.
 fn find_doubts(cib: &Document, in_flight: &InFlight, fencing: &Fencing, context: &mut Context) -> Vec<Doubt> {
-    let histories = Histories::of_cib(cib);
+    // The scheduler skips the history of a deleted remote node unless it gets a doubt. That history can also have any age.
+    let deleted = deleted_nodes(cib);
+    let histories = Histories::of_nodes(cib, |node| !deleted.contains(node));
     context.evidence.record_histories(&histories);
 
     let may_be_busy =
@@ -278,7 +280,7 @@ fn find_doubts(cib: &Document, in_flight: &InFlight, fencing: &Fencing, context:
         names.iter().all(|name| histories.get(&doubt.node.as_str().into(), name).iter().all(HistoryEntry::is_pending))
     };
     unshown.extend(fencing.survivors(context).into_iter().filter(has_no_result));
-    retire_removed(&mut unshown, cib, context);
+    retire_removed(&mut unshown, cib, &deleted, context);
 
     // An operation that has outlived a fencing must not get the disks back either, and only a survivor holds the unfencing.
     let mut doubts = in_flight.doubts(context.evidence);

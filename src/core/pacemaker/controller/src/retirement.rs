@@ -1,5 +1,8 @@
 //! Retires the evidence about resources and nodes that the administrator has removed, so that a successor with the same name
 //! does not inherit it. Only the DC reads the whole CIB, so it tells the other controllers.
+//!
+//! Disabling or deleting a remote node's connection stops nothing on that node. Its evidence stays until `crm_node --remove`, or
+//! until a resource turns up on another node, to which the administrator has moved it.
 
 use crate::{
     cib::{append, descendants, elements_at},
@@ -20,6 +23,8 @@ const RETIRED: &str = "retired_fact";
 struct Subjects<'a> {
     names: BTreeSet<&'a str>,
     bundles: Vec<&'a str>,
+    /// The primitives with `target-role=Stopped`.
+    disabled: BTreeSet<&'a str>,
 }
 
 impl<'a> Subjects<'a> {
@@ -32,6 +37,11 @@ impl<'a> Subjects<'a> {
                 Some("bundle") => subjects.bundles.extend(text("id")),
                 Some("node") if text("type") != Some("remote") => subjects.names.extend(text("uname")),
                 Some("nvpair") if text("name") == Some("remote-node") => subjects.names.extend(text("value")),
+                Some("nvpair") if text("name") == Some("target-role") => {
+                    let owner = cib.parent(element).and_then(|set| cib.id(cib.parent(set)?));
+                    let is_stopped = text("value").is_some_and(|role| role.eq_ignore_ascii_case("stopped"));
+                    subjects.disabled.extend(owner.filter(|_| is_stopped));
+                }
                 _ => {}
             }
         }
@@ -48,16 +58,34 @@ impl<'a> Subjects<'a> {
     }
 }
 
+/// Returns the remote nodes that still have a state in a CIB, but no connection.
+pub(crate) fn deleted_nodes(cib: &Document) -> BTreeSet<&str> {
+    let mut nodes: BTreeSet<&str> =
+        NodeState::all_in(cib).filter(|state| state.is_remote()).filter_map(NodeState::id).collect();
+    if !nodes.is_empty() {
+        let subjects = Subjects::of(cib);
+        nodes.retain(|node| !subjects.has(node));
+    }
+    nodes
+}
+
 /// Removes the doubts whose resource or node is gone, and has all controllers forget their evidence.
-pub(crate) fn retire_removed(doubts: &mut Vec<Doubt>, cib: &Document, context: &mut Context) {
+pub(crate) fn retire_removed(doubts: &mut Vec<Doubt>, cib: &Document, deleted: &BTreeSet<&str>, context: &mut Context) {
     if doubts.is_empty() {
         return;
     }
 
     let subjects = Subjects::of(cib);
-    let has_node = |node: &str| subjects.has(node) || context.peers.find(node).is_some();
-    let retired: Vec<Doubt> =
-        doubts.extract_if(.., |doubt| !subjects.has(&doubt.resource) || !has_node(&doubt.node)).collect();
+    let is_gone = |doubt: &Doubt| {
+        let exists = |name: &str| subjects.has(name) || (deleted.contains(name) && !doubt.was_fenced);
+        !exists(&doubt.resource) || !(exists(&doubt.node) || context.peers.find(&doubt.node).is_some())
+    };
+    let was_moved = |Doubt { node, resource, .. }: &Doubt| {
+        let is_unwanted = deleted.contains(node.as_str()) || subjects.disabled.contains(node.as_str());
+        let is_down = context.remote_nodes.find(node).is_some_and(|(_, is_up)| !is_up);
+        is_unwanted && is_down && context.evidence.has_successor(&node.as_str().into(), resource)
+    };
+    let retired: Vec<Doubt> = doubts.extract_if(.., |doubt| is_gone(doubt) || was_moved(doubt)).collect();
     if retired.is_empty() {
         return;
     }

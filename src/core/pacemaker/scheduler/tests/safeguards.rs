@@ -332,12 +332,35 @@ fn a_probe_that_confirms_the_plan_does_not_end_the_transition() {
 }
 
 #[test]
-fn evidence_outlives_history_leaves_a_retired_remote_node_alone() {
-    disconnected_remote_service().assert_leaves("EvidenceOutlivesHistory", &["web_start n1"]);
+fn evidence_outlives_history_prevents_a_second_copy_beside_a_disabled_connection() {
+    disconnected_remote_service().assert_prevents(
+        "EvidenceOutlivesHistory",
+        "web_start n1",
+        &["fence far", "web_start n1"],
+    );
+}
 
-    let deleted =
-        Case { resources: primitive("web", ""), history: vec!["n1 far stop 0"], ..forgotten_remote_service() };
-    deleted.assert_leaves("EvidenceOutlivesHistory", &["far_delete n1", "web_start n1"]);
+#[test]
+fn evidence_outlives_history_prevents_a_second_copy_beside_a_deleted_connection() {
+    let closed = Case { resources: primitive("web", ""), ..forgotten_remote_service() };
+    closed.assert_prevents("EvidenceOutlivesHistory", "web_start n1", &NOTHING);
+    assert!(closed.run("none").1.contains("crm_node --force --remove far"));
+
+    let shown = Case { history: vec!["far web start 0"], ..closed.clone() };
+    assert_eq!(shown.run("none").0, NOTHING);
+
+    let open = Case { doubts: closed.doubts.clone() + &doubt("far", "n1", "Started"), ..closed };
+    open.assert_prevents("EvidenceOutlivesHistory", "web_start n1", &["web_monitor far"]);
+
+    let probed = Case { doubts: open.doubts, ..shown };
+    assert_eq!(probed.run("none").0, ["far_stop n1", "web_start n1", "web_stop far"]);
+}
+
+#[test]
+fn evidence_outlives_history_leaves_a_remote_node_alone_whose_service_was_moved_by_hand() {
+    let disabled = Case { history: vec!["n1 web start 0"], ..disconnected_remote_service() };
+    disabled.assert_leaves("EvidenceOutlivesHistory", &NOTHING);
+    Case { resources: primitive("web", ""), ..disabled }.assert_leaves("EvidenceOutlivesHistory", &NOTHING);
 
     let constraints = MEMBERS.map(|node| location("far", node, "-INFINITY")).concat();
     let case = Case { constraints, history: vec!["n1 web start 0"], ..forgotten_remote_service() };

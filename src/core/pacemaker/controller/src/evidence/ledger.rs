@@ -84,6 +84,15 @@ impl Evidence {
         facts.filter(|(resource, fact)| self.is_open(node, resource, fact)).map(|(resource, _)| resource.as_str())
     }
 
+    /// Returns whether a later result on another node has shown a resource in the role that it may have on this one.
+    pub(crate) fn has_successor(&self, node: &NodeName, resource: &str) -> bool {
+        let is_result = |fact: &&Fact| fact.is_active() && matches!(fact.stage, Stage::Ended(_));
+        let Some(own) = self.fact(node, resource).filter(is_result) else { return false };
+
+        let others = self.0.keys().filter(|other| *other != node).filter_map(|other| self.fact(other, resource));
+        others.filter(is_result).any(|fact| fact.role >= own.role && fact.follows(own) == Some(true))
+    }
+
     /// Returns the highest term of any other controller than the one with this id; 0 if there is none.
     pub(crate) fn highest_foreign_term(&self, controller: &str) -> u32 {
         let foreign = self.facts().map(|(.., fact)| &fact.key).filter(|key| !key.is_from(controller));

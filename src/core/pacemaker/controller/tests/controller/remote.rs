@@ -271,6 +271,42 @@ fn a_refresh_of_all_nodes_deletes_the_history_of_a_disconnected_one() {
     assert_eq!(cluster.read("//lrm_resource[@id='db']", "id"), None);
 }
 
+/// Returns a cluster that has closed the connection while `db` ran on its node, and has been refreshed since.
+fn abandoned(is_deleted: bool) -> Cluster {
+    let mut cluster = connected();
+    cluster.run(&[on_remote_node("db_start_0")]);
+    cluster.finish("db_start_0", 0);
+    let disabled = "<meta_attributes id='m'><nvpair id='role' name='target-role' value='Stopped'/></meta_attributes>";
+    cluster.configure("resources", &format!("<primitive id='far'>{disabled}</primitive>"));
+    cluster.run(&[on_connection("far_stop_0", "")]);
+    if is_deleted {
+        cluster.delete("//primitive[@id='far']");
+    }
+    cluster.request(2, "probe_again", "far");
+    cluster.pass_seconds(1);
+    cluster
+}
+
+#[test]
+fn the_doubt_behind_a_disabled_or_deleted_connection_lasts_until_its_resource_is_found_elsewhere() {
+    for is_deleted in [false, true] {
+        let mut cluster = abandoned(is_deleted);
+        assert_eq!(cluster.doubts(), ["db@far"], "{is_deleted}");
+
+        cluster.run(&[operation("db_monitor_0", 1, "CRM_meta_op_target_rc='7'")]);
+        cluster.finish("db_monitor_0", 0);
+        cluster.change_configuration();
+        assert!(cluster.doubts().is_empty(), "{is_deleted}");
+    }
+}
+
+#[test]
+fn the_doubt_behind_a_deleted_connection_ends_with_the_state_of_its_node() {
+    let mut cluster = abandoned(true);
+    cluster.delete("//node_state[@id='far']");
+    assert!(cluster.doubts().is_empty());
+}
+
 #[test]
 fn a_connection_is_still_monitored_after_a_refresh() {
     let mut cluster = connected();

@@ -97,6 +97,13 @@ fn apply(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
     if !status.has_safeguard(departure) {
         return;
     }
+
+    // The controller also doubts what the history of a deleted remote node shows, so that the node stays in the plan.
+    let is_deleted = status[node].connection.is_some_and(|connection| status[connection].is(RscFlags::ORPHAN));
+    if is_deleted && remedy == Remedy::Refresh {
+        return;
+    }
+
     let has_arrived_unseen = has_arrived_unseen(status, doubt, node);
     if is_known_to_be_down(status, node) && !has_arrived_unseen {
         return;
@@ -104,6 +111,11 @@ fn apply(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
 
     let shown = find_active(status, node, &doubt.resource);
     let Some(rsc) = shown.or_else(|| find_recorded_resource(status, node, &doubt.resource)) else { return };
+    if remedy == Remedy::Probe && status[rsc].is_connection && status[rsc].is(RscFlags::ORPHAN) {
+        // Unlike other removed resources, a connection needs no parameters. What runs on its node is stopped through it.
+        assume_role(status, rsc, node, Role::Started);
+        return;
+    }
     if doubt.awaits.is_none() && is_left_to_history(status, rsc, node) {
         return;
     }
@@ -143,23 +155,16 @@ fn apply(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
     status.unsettled.push(Unsettled { rsc, node, remedy, basis, doubt: Some(doubt.clone()) });
 }
 
-/// Returns whether nothing can be active on a node: a member was fenced or has shut down, a guest goes down with its container,
-/// or the administrator has retired a remote node.
+/// Returns whether nothing can be active on a node: a member was fenced or has shut down, or a guest goes down with its container.
 fn is_known_to_be_down(status: &Status, id: NodeIndex) -> bool {
     let node = &status[id];
     if status.is_guest(id) {
         return !node.online && !can_reconnect(status, id);
     }
 
-    if let Some(connection) = node.connection {
-        // Only a fencing could end the doubt, so a refresh is the administrator's way to say that the node is down.
-        if !status.options.fencing_enabled {
-            return !node.online;
-        }
-
-        let is_unwanted =
-            status[connection].target_role == Some(Role::Stopped) || status[connection].is(RscFlags::ORPHAN);
-        return is_closed(status, connection) && is_unwanted && !node.maintenance;
+    // Only a fencing could end the doubt, so without one a refresh is the administrator's way to say that the node is down.
+    if node.connection.is_some() {
+        return !status.options.fencing_enabled && !node.online;
     }
 
     !status.is_remote(id) && !node.is_unclean() && !has_joined(node)

@@ -14,6 +14,7 @@ mod note;
 mod orphan;
 mod outcome;
 mod presence;
+mod removed;
 mod replay;
 mod verdict;
 
@@ -52,15 +53,19 @@ pub(crate) fn read(status: &mut Status) {
             status.tickets.entry(id.to_owned()).or_default().update(cib, state);
         }
     }
+    let mut doubts = Doubt::read_all(cib).unwrap_or_default();
+    let restored = removed::restore_nodes(status, &doubts);
     for state in NodeState::all_in(&input.cib) {
         if let Some(node) = node_of(status, state) {
             node_state::read_state(status, node, state);
         }
     }
     let mut reader = Reader { status, containers_to_stop: Vec::new() };
-    let mut doubts = Doubt::read_all(cib).unwrap_or_default();
     // a guest's history only counts once its host's history, or a doubt, shows that it runs
     for is_last in [false, true] {
+        if is_last {
+            removed::freeze_unreachable(reader.status, &restored);
+        }
         while reader.read_ready_nodes(is_last) || doubts::apply_ready(reader.status, &mut doubts) {}
     }
     reader.finish();

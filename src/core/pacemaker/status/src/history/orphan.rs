@@ -90,6 +90,24 @@ pub(super) fn create_orphan(status: &mut Status, id: &str, element: Element) -> 
         recorded: attributes.map(|pair| (pair.name().to_owned(), pair.value().to_owned())).collect::<BTreeMap<_, _>>(),
         ..Definition::default()
     };
+    add_orphan(status, id, definition, field("container").is_some())
+}
+
+/// Creates the connection to a remote node as an orphan, although no history has it.
+pub(super) fn create_orphaned_connection(status: &mut Status, node: &str) -> Option<RscId> {
+    let recorded = [("id", node), ("class", "ocf"), ("provider", "pacemaker"), ("type", "remote")];
+    let recorded = BTreeMap::from(recorded.map(|(name, value)| (name.to_owned(), value.to_owned())));
+    let field = |name: &str| recorded.get(name).cloned();
+    let definition = Definition {
+        class: field("class"),
+        provider: field("provider"),
+        agent: field("type"),
+        ..Definition::default()
+    };
+    add_orphan(status, node, Definition { recorded, ..definition }, false)
+}
+
+fn add_orphan(status: &mut Status, id: &str, definition: Definition, is_filler: bool) -> Option<RscId> {
     let rsc = create_generated(status, None, id.to_owned(), "primitive", definition, None)?;
     if status[rsc].is_connection {
         let node = status.nodes.find_or_add_remote(id);
@@ -98,7 +116,6 @@ pub(super) fn create_orphan(status: &mut Status, id: &str, element: Element) -> 
             status[node].intent = Intent::Leave;
         }
     }
-    let is_filler = field("container").is_some();
     status[rsc].flags |= RscFlags::ORPHAN;
     status[rsc].flags.set(RscFlags::ORPHAN_IN_CONTAINER, is_filler);
     status.resources.add_outermost(rsc);
