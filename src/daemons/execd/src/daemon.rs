@@ -1,6 +1,7 @@
 //! The state that all tasks share, and the execution of the executor's actions.
 
 use crate::Kind;
+use crate::activations::Activations;
 use crate::events::{Event, Events};
 use crate::fencer::{self, Fencer};
 use crate::processes;
@@ -41,6 +42,7 @@ pub(crate) struct Daemon {
     systemd: Rc<Systemd>,
     watches: Watches,
     records: Records,
+    activations: Activations,
     /// Events that the executor has not handled yet.
     events: Rc<Events>,
     /// Notified when the executor's next timer may have changed.
@@ -80,6 +82,7 @@ impl Daemon {
             watches: Watches::new(systemd.clone(), events.clone()),
             systemd,
             records: Records::new(events.clone(), logger.clone()),
+            activations: Activations::new(logger.clone()),
             events,
             logger,
             timer: Notify::new(),
@@ -88,6 +91,7 @@ impl Daemon {
 
     /// Takes over what earlier executors left running. Must be called before clients are served.
     pub(crate) fn inherit_work(&self) {
+        self.activations.inherit(&mut self.executor.borrow_mut());
         self.with_executor(|executor, now| self.records.inherit(executor, now));
     }
 
@@ -147,6 +151,7 @@ impl Daemon {
     /// Carries out the executor's actions until there are none left.
     fn run_actions(&self) {
         loop {
+            self.activations.update(&mut self.executor.borrow_mut());
             let actions = self.executor.borrow_mut().take_actions();
             if actions.is_empty() {
                 break;

@@ -80,6 +80,8 @@ fn the_client() {
         "fencing" => stop_fence_device(&mut TestClient::sign_on("one")),
         "orphans" => start_orphans(&mut TestClient::sign_on("one")),
         "probes" => probe_orphans(&mut TestClient::sign_on("one")),
+        "activate" => start_with_port(&mut TestClient::sign_on("one")),
+        "activations" => list_activations(&mut TestClient::sign_on("one")),
         "greeting" => drop(TestClient::sign_on("one")),
         "watchdog" => TestClient::sign_on("one").check_watchdog(&std::env::var(WATCHDOG).expect("a value")),
         _ => crowd::run(),
@@ -263,6 +265,34 @@ fn probes_wait_for_the_agents_of_a_killed_executor() {
     assert!(results[0].contains("lrmd_exec_rc=\"0\"") && results[1].contains("lrmd_exec_rc=\"7\""), "{output}");
     let left = shell(&host, "pgrep -f '^sleep 999'; ls /run/pacemaker-execd").stdout;
     assert_eq!(left, "", "the agent was killed at its timeout, and no record is left");
+}
+
+fn start_with_port(client: &mut TestClient) {
+    client.register("r0", "Slow");
+    client.print_events(1);
+    client.exec_with("r0", "start", 0, "", "lrmd_rsc_userdata_str=\"key\"", "port=\"80\"");
+    client.print_events(1);
+}
+
+fn list_activations(client: &mut TestClient) {
+    let options = core_messages::executor::options::ANNOUNCE_RUNNING;
+    client.request("lrmd_get_recurring", &format!("lrmd_callopt=\"{options}\""), "");
+}
+
+#[test]
+fn the_parameters_of_a_start_outlive_the_executor_and_are_only_for_root() {
+    let Some(host) = host("activations") else { return };
+    host.write(&format!("{AGENTS}/test/Slow"), SLOW_AGENT).expect("a file of the host");
+    assert!(shell(&host, &format!("chmod 755 {AGENTS}/test/Slow")).success());
+    let killed = start(&host, our_program());
+    client_on(&host, "activate");
+    assert!(shell(&host, "kill -9 $(pidof pacemaker-execd)").success());
+    let _ignored = killed.end(); // it was killed
+
+    let _executor = start(&host, our_program());
+    let output = client_on(&host, "activations");
+    assert!(output.contains("port=\"80\""), "{output}");
+    assert_eq!(shell(&host, "stat -c %a /run/pacemaker-execd-active").stdout.trim(), "700");
 }
 
 #[test]

@@ -67,6 +67,7 @@ impl Case {
         for (call, line) in (1..).zip(&self.history).filter(|(_, line)| line.starts_with(node)) {
             let [_, rsc, task, code] = line.split(' ').collect::<Vec<_>>()[..] else { panic!("{line}") };
             let interval = if task == "monitor" { 10_000 } else { 0 };
+            let task = if task == "probe" { "monitor" } else { task };
             let entry = format!(
                 "<lrm_rsc_op id='{rsc}_{call}' operation_key='{rsc}_{task}_{interval}' operation='{task}' interval='{interval}' \
                  call-id='{call}' rc-code='{code}' op-status='0' transition-key='1:{call}:0:u' last-rc-change='{}' \
@@ -450,6 +451,20 @@ fn a_reconnected_guest_is_probed_for_its_service_despite_resource_discovery() {
 fn reconnect_comes_first_leaves_the_recovery_of_a_hung_guest_alone() {
     let case = guest(&["n1 far monitor 1", "n1 far stop 0"]);
     case.assert_leaves("ReconnectComesFirst", &["far_start n1", "vm_start n1", "vm_stop n1", "web_start far"]);
+}
+
+#[test]
+fn a_probe_with_the_parameters_of_the_start_is_no_change() {
+    // The digest in the history is that of no parameters.
+    let case = |tasks: &[&str]| {
+        let set = format!("<instance_attributes id='i'>{}</instance_attributes>", pairs("OCF_CHECK_LEVEL=10"));
+        let operations = tasks.iter().map(|task| format!("<op id='{task}' name='{task}' interval='0'>{set}</op>"));
+        let operations = format!("<operations>{}</operations></primitive>", operations.collect::<Vec<_>>().concat());
+        let resources = primitive("web", "").replace("</primitive>", &operations);
+        Case { resources, history: vec!["n1 web probe 0"], ..Case::default() }
+    };
+    assert_eq!(case(&["monitor"]).run("none").0, NOTHING);
+    assert_eq!(case(&["monitor", "start", "migrate_from"]).run("none").0, ["web_start n1", "web_stop n1"]);
 }
 
 /// Returns a service that prefers n3, and whose failures have expired if `meta` says so.

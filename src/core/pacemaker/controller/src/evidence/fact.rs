@@ -13,6 +13,8 @@ use std::cmp::Ordering;
 pub(super) enum Stage {
     /// The operation was sent.
     Sent,
+    /// The operation ran before Pacemaker stopped on the node, and only the executor's record shows it.
+    LeftOver,
     /// A migration to this other node was sent.
     Leaving(NodeName),
     /// A migration was sent on another node, and this node is its target.
@@ -32,6 +34,8 @@ const SEQUENCE: [Task; 7] =
 const GIVEN_UP: u32 = u32::MAX;
 /// The value of `arriving` for [`Stage::Outlasted`]. Older releases read it as a plain arrival.
 const OUTLASTED: &str = "after-fencing";
+/// The attribute for [`Stage::LeftOver`]. Older releases read such a fact as sent.
+const LEFT_OVER: &str = "left_over";
 
 /// The highest role that a resource may have on a node, and the operation that says so.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -129,7 +133,7 @@ impl Fact {
 
         // A late result replaces the timeout that the DC has recorded for the same action.
         let progress = match self.stage {
-            Stage::Arriving | Stage::Fenced(_) => (0, 0),
+            Stage::Arriving | Stage::LeftOver | Stage::Fenced(_) => (0, 0),
             Stage::Outlasted => (0, 1),
             Stage::Sent | Stage::Leaving(_) => (1, 0),
             Stage::Ended(GIVEN_UP) => (2, 0),
@@ -163,6 +167,7 @@ impl Fact {
         data.set_attribute(element, "task", self.task.name());
         match &self.stage {
             Stage::Sent => {}
+            Stage::LeftOver => data.set_attribute(element, LEFT_OVER, "true"),
             Stage::Fenced(role) => data.set_attribute(element, "fenced", &format!("{role:?}")),
             Stage::Leaving(target) => data.set_attribute(element, "target", target),
             Stage::Arriving => data.set_attribute(element, "arriving", "true"),
@@ -179,6 +184,7 @@ impl Fact {
             (_, Some(target), _) => Stage::Leaving(target.into()),
             (.., Some(OUTLASTED)) => Stage::Outlasted,
             (.., Some(_)) => Stage::Arriving,
+            _ if text(LEFT_OVER).is_some() => Stage::LeftOver,
             // release 0.3.0 names no role
             _ => text("fenced").map_or(Stage::Sent, |role| Stage::Fenced(Role::parse(role).unwrap_or(Role::Stopped))),
         };

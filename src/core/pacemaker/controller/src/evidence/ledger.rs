@@ -8,7 +8,7 @@ use crate::{
 };
 use core_agents::ocf;
 use core_cib_model::{status::names, values::NodeName};
-use core_messages::controller::TransitionKey;
+use core_messages::{controller::TransitionKey, executor::Activation};
 use core_status::{Doubt, Role, Task, without_instance};
 use core_xml::Document;
 use std::collections::BTreeMap;
@@ -156,11 +156,16 @@ impl Evidence {
         self.record(&operation.node.as_str().into(), &operation.resource, fact, Source::Live);
     }
 
-    /// Records an operation that an executor has run for a crashed controller.
-    pub(crate) fn record_activation(&mut self, node: &NodeName, resource: &str, task: &Task, key: &str) {
-        if let Some(fact) = TransitionKey::parse(key).and_then(|key| Fact::of_order(task, &key, None)) {
-            self.record(node, resource, fact, Source::History);
+    /// Records an operation that an executor has run for an earlier controller. `is_left_over` says that Pacemaker has stopped on
+    /// the node since.
+    pub(crate) fn record_activation(&mut self, node: &NodeName, activation: &Activation, is_left_over: bool) {
+        let Some(key) = TransitionKey::parse(&activation.user_data) else { return };
+        let Some(mut fact) = Fact::of_order(&Task::of(&activation.action), &key, None) else { return };
+
+        if is_left_over {
+            fact.stage = Stage::LeftOver;
         }
+        self.record(node, &activation.resource, fact, Source::History);
     }
 
     /// Records what the histories in a CIB say. They may have any age.
@@ -237,9 +242,14 @@ impl Evidence {
     }
 
     /// Returns a doubt for each resource that was active when a node that `is_meant` was fenced, and has had no result there since.
+    /// A leftover counts, too: the cluster may have forgotten its node's fencing in a restart.
     pub(crate) fn fenced(&self, is_meant: impl Fn(&NodeName) -> bool) -> Vec<Doubt> {
         let doubts = self.facts().filter_map(|(node, resource, fact)| {
-            let role = fact.fenced_role().filter(|_| is_meant(node))?;
+            let role = if fact.stage == Stage::LeftOver {
+                fact.role
+            } else {
+                fact.fenced_role().filter(|_| is_meant(node))?
+            };
             Some(Doubt { node: node.to_string(), resource: resource.clone(), role, awaits: None, was_fenced: true })
         });
         doubts.collect()

@@ -10,7 +10,7 @@ use crate::{
 };
 use core_agents::{ExecStatus, ocf};
 use core_messages::departure::Departure;
-use core_messages::executor::{Activation, Command, Execution, Registration, activations_in, options, rc_of};
+use core_messages::executor::{Activation, Command, Execution, Registration, options, rc_of};
 use core_scheduler_base::history::AgentMetadata;
 use core_status::Task;
 use core_types::Level;
@@ -59,6 +59,8 @@ impl Executor {
         locked_since: Option<i64>,
         context: &mut Context,
     ) {
+        self.starts.adjust(&mut operation, context);
+
         // after a change of the agent, the former one stops the resource
         let registered = self.registered.get(&(operation.node.clone(), operation.resource.clone()));
         if let Some(agent) = registered.filter(|_| matches!(operation.task, Task::Stop | Task::Demote | Task::Notify)) {
@@ -268,14 +270,18 @@ impl Executor {
                 context.decide(RemoteDecision::FinishPoke { number: pending, has_answered: result >= 0 });
             }
             Some(Call::List(Some(number))) => {
+                if let Some(node) = self.operation(number).map(|connecting| connecting.resource.clone()) {
+                    reply.into_iter().flat_map(Activation::all_in).for_each(|start| self.starts.add(&node, start));
+                }
                 context.decide(RemoteDecision::FinishConnecting { number, reply: reply.cloned() });
             }
-            Some(Call::List(None)) if context.settings.is_restarted => {
-                for (resource, Activation { action, user_data }) in reply.into_iter().flat_map(activations_in) {
-                    context.evidence.record_activation(&context.own.name, resource, &Task::of(&action), &user_data);
+            Some(Call::List(None)) => {
+                for activation in reply.into_iter().flat_map(Activation::all_in) {
+                    context.evidence.record_activation(&context.own.name, &activation, !context.settings.is_restarted);
+                    self.starts.add(&context.own.name, activation);
                 }
             }
-            Some(Call::Prepare | Call::List(None) | Call::Check | Call::Cancel(_)) | None => {}
+            Some(Call::Prepare | Call::Check | Call::Cancel(_)) | None => {}
         }
     }
 

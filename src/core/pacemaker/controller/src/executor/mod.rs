@@ -11,6 +11,7 @@ mod metadata;
 mod requests;
 mod results;
 mod running;
+mod starts;
 mod state;
 
 pub(crate) use adoption::Known;

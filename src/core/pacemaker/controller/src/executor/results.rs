@@ -109,7 +109,10 @@ impl Executor {
     /// Records the result of a pending operation, and removes the operation unless it is recurring.
     pub(super) fn record_pending_result(&mut self, number: u32, finished: Finished, context: &mut Context) {
         if let Some((.., locked_since)) = self.end_pending(number, finished.operation.interval == 0, context) {
-            self.record_result(finished, locked_since, context);
+            match self.starts.take_second_probe(&finished) {
+                Some(probe) => self.queue_operation(probe, locked_since, context),
+                None => self.record_result(finished, locked_since, context),
+            }
         }
     }
 
@@ -122,7 +125,14 @@ impl Executor {
         {
             finished.status = ExecStatus::Done;
         }
-        let history = self.history(&finished.operation.node, &finished.operation.resource);
+
+        // An operation of the former controller may still have been under way when the executor reported the start.
+        let Operation { node, resource, task, interval, .. } = &finished.operation;
+        if *interval == 0 && *task != Task::Notify && !finished.has_failed() {
+            self.starts.forget(node, Some(resource));
+        }
+
+        let history = self.history(node, resource);
         if let Some(history) = history {
             history.order_in_time(&mut finished);
             finished.keeps_promotion = finished.operation.is_reload()

@@ -1,6 +1,6 @@
 //! What the controller knows about the executors. The other files of this module add its steps.
 
-use super::{history::History, metadata::Metadata};
+use super::{history::History, metadata::Metadata, starts::Starts};
 use crate::{
     context::Context,
     operation::{Agent, Operation},
@@ -145,6 +145,7 @@ pub(crate) struct Executor {
     pub(super) waiting: Vec<Waiting>,
     pub(super) deletions: Deletions,
     pub(super) metadata: Metadata,
+    pub(super) starts: Starts,
 }
 
 impl Executor {
@@ -213,6 +214,7 @@ impl Executor {
     /// Removes the cached history of a resource on a node, and its registration. The CIB does not change.
     pub(super) fn forget_resource(&mut self, node: &str, resource: &str) {
         self.registered.remove(&(node.to_owned(), resource.to_owned()));
+        self.starts.forget(node, Some(resource));
         if let Some(histories) = self.histories.get_mut(node) {
             histories.remove(resource);
         }
@@ -222,6 +224,7 @@ impl Executor {
     pub(super) fn forget_resources(&mut self, node: &str) {
         self.registered.retain(|(known, _), _| known != node);
         self.histories.remove(node);
+        self.starts.forget(node, None);
     }
 
     /// Returns the exit code after the loss of the local executor, whose agents run on. It is fatal if a resource may still

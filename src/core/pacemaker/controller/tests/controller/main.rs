@@ -12,4 +12,5 @@ mod releases;
 mod remote;
 mod safeguards;
 mod safety;
+mod starts;
 mod waits;

@@ -1,5 +1,6 @@
 //! The state machine: clients, resources and operations, with the functions that change them.
 
+mod activations;
 mod alert;
 mod exits;
 pub(crate) mod fence;
@@ -17,10 +18,11 @@ mod unsettled;
 
 use crate::Relay;
 use crate::sbd::Workload;
+use activations::Activations;
 use alert::Alert;
-use core_agents::{ActionQueues, Invocation, ocf};
+use core_agents::{ActionQueues, Invocation};
 use core_ipc::ClientId;
-use core_messages::executor::{Activation, new_client, options::DROP_RECURRING_BIT};
+use core_messages::executor::{new_client, options::DROP_RECURRING_BIT};
 use core_messages::fencer::Call;
 use core_types::{Level, LogLine, Now, Release};
 use core_xml::Document;
@@ -106,27 +108,9 @@ struct Resource {
     pending: VecDeque<OperationId>,
     /// Recurring operations that have started at least once.
     recurring: Vec<OperationId>,
-    /// For the successor of a controller that crashes before the CIB has the result.
-    activation: Option<Activation>,
 }
 
 impl Resource {
-    /// Keeps the activation up to date. One that has failed may still have had its effect.
-    fn record_result(&mut self, operation: &Operation) {
-        // After this daemon's restart, only a probe shows that the resource is active.
-        let is_discovery = operation.is_probe() && self.activation.is_none();
-        let action = match (operation.requested_action(), operation.code) {
-            (action @ ("start" | "promote" | "migrate_from"), _) => Some(action),
-            (_, ocf::OK | ocf::DEGRADED) if is_discovery => Some("start"),
-            (_, ocf::PROMOTED | ocf::DEGRADED_PROMOTED) if is_discovery => Some("promote"),
-            ("stop", ocf::OK) => None,
-            _ => return,
-        };
-        self.activation = action
-            .zip(operation.user_data.clone())
-            .map(|(action, user_data)| Activation { action: action.to_owned(), user_data });
-    }
-
     fn is_fence_device(&self) -> bool {
         self.has_class("stonith")
     }
@@ -192,6 +176,7 @@ pub struct Executor {
     start_state: Option<String>,
     clients: BTreeMap<ClientId, Client>,
     resources: BTreeMap<String, Resource>,
+    activations: Activations,
     operations: BTreeMap<OperationId, Operation>,
     /// Operations with a process or a call to systemd. Their resources may have been removed.
     run_queues: ActionQueues<OperationId>,

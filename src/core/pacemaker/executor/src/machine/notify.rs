@@ -48,8 +48,9 @@ impl Executor {
             let (resource, action) = (&operation.resource, operation.requested_action());
             relay.guard.handle_result(resource, action, operation.is_recurring(), operation.code);
         }
-        if let Some(resource) = self.resources.get_mut(&operation.resource) {
-            resource.record_result(operation);
+        // A fence device ends with its executor.
+        if let Some(resource) = self.resources.get(&operation.resource).filter(|resource| !resource.is_fence_device()) {
+            self.activations.record_result(resource, operation);
         }
         let (queued, run) = match operation.after_exit.take() {
             Some(extra) => (Some(extra.exit), Some(extra.begin)),

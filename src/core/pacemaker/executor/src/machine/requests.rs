@@ -23,7 +23,7 @@ const IN_PROGRESS: i32 = -115;
 const PENDING_MAX: usize = 10_000;
 pub(super) const NO_ROOM: i32 = -105;
 /// Maximum number of registered resources.
-const RESOURCES_MAX: usize = 100_000;
+pub(super) const RESOURCES_MAX: usize = 100_000;
 
 /// The result of a request.
 struct Handled {
@@ -189,7 +189,6 @@ impl Executor {
             active: None,
             pending: VecDeque::new(),
             recurring: Vec::new(),
-            activation: None,
         };
         if let Some(old) = self.resources.insert(name.to_owned(), resource) {
             self.drop_resource(old, now);
@@ -221,6 +220,7 @@ impl Executor {
     /// was active, and 0 for a resource that is not registered.
     fn unregister(&mut self, request: &Request<'_>, now: Now) -> Handled {
         let Some(name) = request.resource_id() else { return Handled::with_code(NO_RESOURCE) };
+        self.activations.forget(name);
         let Some(resource) = self.resources.remove(name) else {
             let text = format!("Ignoring unregistration of resource '{name}', which is not registered");
             self.log(Level::Info, "process_lrmd_rsc_unregister", text);
@@ -382,9 +382,10 @@ impl Executor {
             let operations = resource.recurring.iter().filter_map(|id| self.operations.get(id));
             let operations = operations.filter(|operation| !operation.cancelled);
             let rows = operations.map(|operation| (operation.action.as_str(), operation.interval, operation.timeout));
-            let activation =
-                resource.activation.as_ref().filter(|_| request.options() & messages::options::ANNOUNCE_RUNNING != 0);
-            messages::list_recurring(&mut reply, name, activation, rows);
+            messages::list_recurring(&mut reply, name, rows);
+        }
+        if request.options() & messages::options::ANNOUNCE_RUNNING != 0 {
+            self.activations.append_to(&mut reply);
         }
         Handled { reply: Some(reply), ..Handled::with_code(OK) }
     }

@@ -1,5 +1,6 @@
 //! Tests of the executor with a virtual clock and simulated agents.
 
+mod activations;
 mod alerts;
 mod exits;
 mod fencing;

@@ -1,19 +1,21 @@
 //! Messages of the executor (`crm/lrmd.h`, protocol 1.1). Names of fields are private: requests, replies and notifications have
 //! functions that build and read them.
 
+mod activation;
 mod notice;
 mod proxy;
 mod reply;
 mod request;
 
+pub use activation::Activation;
 pub use notice::{Event, ResultNotice, new_client, request_done, result, under_way, without_output};
 pub use proxy::{
     ClientMessage, PROXY_PAYLOAD, PROXY_USER, ProxyMessage, ProxyOperation, ProxyRequest, RELAY, RELAYED_ROLE,
     is_relayed, lacks_node, payload_of,
 };
 pub use reply::{
-    Activation, RecurringOperation, Welcome, activations_in, call_of, describe_node, information, list_recurring,
-    rc_of, recurring_in, reply, signed_on,
+    RecurringOperation, Welcome, call_of, describe_node, information, list_recurring, rc_of, recurring_in, reply,
+    signed_on,
 };
 pub use request::{AlertRequest, Command, Execution, Registration, Request, registration};
 

@@ -2,7 +2,7 @@
 
 use super::{
     ACTION, CALL_ID, CLIENT_ID, CODE, INHERITANCE, INTERVAL, OPERATION, ORIGIN, Operation, PROTOCOL_VERSION, RESOURCE,
-    RESOURCE_ID, Registration, TIMEOUT, USER_DATA, protocol_version, set_number, set_root_attributes,
+    RESOURCE_ID, Registration, TIMEOUT, protocol_version, set_number, set_root_attributes,
 };
 use core_types::Release;
 use core_xml::{Document, Element};
@@ -96,47 +96,16 @@ pub fn information(code: i32, call: i32, resource: Option<Registration<'_>>) -> 
     reply
 }
 
-/// The last start, promotion or `migrate_from` of a resource that has not been stopped since. Without one, a probe that has found
-/// the resource active counts as its start or promotion. Only Systole's executor lists it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Activation {
-    /// Action of the agent.
-    pub action: String,
-    /// What the client has sent with it.
-    pub user_data: String,
-}
-
 /// Adds a resource to a list of recurring operations, each with its action, interval and timeout.
-pub fn list_recurring<'a>(
-    reply: &mut Document,
-    resource: &str,
-    activation: Option<&Activation>,
-    operations: impl Iterator<Item = (&'a str, u32, i32)>,
-) {
+pub fn list_recurring<'a>(reply: &mut Document, resource: &str, operations: impl Iterator<Item = (&'a str, u32, i32)>) {
     let node = reply.append_element(reply.root(), RESOURCE);
     reply.set_attribute(node, RESOURCE_ID, resource);
-    if let Some(Activation { action, user_data }) = activation {
-        reply.set_attribute(node, ACTION, action);
-        reply.set_attribute(node, USER_DATA, user_data);
-    }
-
     for (action, interval, timeout) in operations {
         let operation = reply.append_element(node, RECURRING);
         reply.set_attribute(operation, ACTION, action);
         reply.set_attribute(operation, INTERVAL, &interval.to_string());
         reply.set_attribute(operation, TIMEOUT, &timeout.to_string());
     }
-}
-
-/// Returns the resources in a list of recurring operations that have an activation.
-pub fn activations_in(reply: &Document) -> impl Iterator<Item = (&str, Activation)> {
-    reply.elements(reply.root()).filter_map(|resource| {
-        let text = |name| reply.attribute(resource, name);
-        Some((
-            text(RESOURCE_ID)?,
-            Activation { action: text(ACTION)?.to_owned(), user_data: text(USER_DATA)?.to_owned() },
-        ))
-    })
 }
 
 /// A recurring operation in a reply.
@@ -186,9 +155,7 @@ mod tests {
         let found = information(0, 1, Some(resource));
         assert_eq!(Registration::of(&found, found.root()), resource);
         let mut list = reply("process_lrmd_get_recurring", 0, 1);
-        let activation = Activation { action: "start".to_owned(), user_data: "key".to_owned() };
-        list_recurring(&mut list, "r", Some(&activation), [("monitor", 10, 20)].into_iter());
-        assert_eq!(activations_in(&list).collect::<Vec<_>>(), [("r", activation)]);
+        list_recurring(&mut list, "r", [("monitor", 10, 20)].into_iter());
         let (id, mut operations) = recurring_in(&list).next().expect("a resource");
         let monitor = RecurringOperation { action: Some("monitor"), interval: Some("10"), timeout: Some("20") };
         assert_eq!(id, Some("r"));

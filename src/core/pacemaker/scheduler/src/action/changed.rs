@@ -195,6 +195,9 @@ impl Recorded<'_> {
             return Remedy::Cancel;
         }
         let digests = Digests::compare(status, self.rsc, entry, self.node);
+        if digests.change != Difference::None && repeats_start(status, self.rsc, entry, self.node) {
+            return Remedy::Unchanged;
+        }
         let recorded = |name| entry.view(&status.input.cib).text(name);
         match digests.change {
             Difference::None => Remedy::Unchanged,
@@ -251,4 +254,16 @@ impl Recorded<'_> {
 /// Returns whether an operation has the parameters with which the resource was started.
 fn shows_start_parameters(entry: &HistoryEntry) -> bool {
     entry.interval == 0 && matches!(entry.task, Task::Monitor | Task::Start | Task::Promote | Task::MigrateFrom)
+}
+
+/// Returns whether an entry is a probe with the configured parameters of a start. After a crash, Systole's controller probes with
+/// those, and they differ from a probe's if either operation has parameters of its own.
+fn repeats_start(status: &mut Status, rsc: RscId, entry: &HistoryEntry, node: NodeIndex) -> bool {
+    if entry.task != Task::Monitor || entry.interval > 0 {
+        return false;
+    }
+
+    [Task::Start, Task::MigrateFrom].into_iter().any(|task| {
+        Digests::compare(status, rsc, &HistoryEntry { task, ..entry.clone() }, node).change == Difference::None
+    })
 }

@@ -2,7 +2,7 @@
 
 use super::Cluster;
 use core_agents::ExecStatus;
-use core_messages::executor::{self, Command, Operation, Request, ResultNotice};
+use core_messages::executor::{self, Activation, Command, Operation, Request, ResultNotice};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The answer to an operation on a resource that is not registered.
@@ -20,6 +20,7 @@ pub(crate) struct Run {
     interval: u32,
     call: i32,
     transition: Option<String>,
+    pub(crate) parameters: BTreeMap<String, String>,
 }
 
 #[derive(Default)]
@@ -34,6 +35,8 @@ pub(crate) struct Executors {
     pub(crate) is_silent: bool,
     /// The values that remote nodes were asked to check their watchdogs against.
     pub(crate) checks: Vec<Option<String>>,
+    /// What node 2 and its remote nodes list as active.
+    pub(crate) activations: Vec<Activation>,
 }
 
 impl Cluster {
@@ -55,7 +58,18 @@ impl Cluster {
             Operation::Execute => {
                 result = i32::try_from(executors.runs.len()).unwrap() + 1;
                 let transition = request.user_data().map(str::to_owned);
-                executors.runs.push(Run { node, remote, key, resource, action, interval, call: result, transition });
+                let parameters = request.parameters();
+                executors.runs.push(Run {
+                    node,
+                    remote,
+                    key,
+                    resource,
+                    action,
+                    interval,
+                    call: result,
+                    transition,
+                    parameters,
+                });
             }
             Operation::Cancel => self.notify_result(&key, 0, ExecStatus::Cancelled),
             Operation::Check => executors.checks.push(request.watchdog().map(str::to_owned)),
@@ -63,7 +77,10 @@ impl Cluster {
             Operation::Poke => executors.pokes += 1,
             _ => {}
         }
-        let reply = executor::reply("test", result, 0);
+        let mut reply = executor::reply("test", result, 0);
+        for activation in self.executors.activations.iter().filter(|_| node == 2) {
+            activation.append_to(&mut reply);
+        }
         self.with(node, |controller, now| controller.handle_executor_reply(number, Some(&reply), now));
     }
 
@@ -89,7 +106,7 @@ impl Cluster {
             user_data: run.transition.as_deref(),
             ..ResultNotice::default()
         };
-        let notice = executor::result(&fields, &BTreeMap::new());
+        let notice = executor::result(&fields, &run.parameters);
         self.with(run.node, |controller, now| controller.handle_executor_event(run.remote.as_deref(), &notice, now));
     }
 }

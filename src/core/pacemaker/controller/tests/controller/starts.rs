@@ -1,0 +1,96 @@
+//! What a new controller learns from its executor about the resources that run there.
+
+use crate::{
+    cluster::{ALL, Cluster, first_dc, operation},
+    safety::PROBE,
+};
+use core_messages::executor::Activation;
+use core_status::Doubt;
+
+/// Returns a cluster in which `db` now has port 8080, and the executor of node 2 knows of its start with port 80.
+fn reconfigured(mut cluster: Cluster) -> Cluster {
+    let port = "<instance_attributes id='i'><nvpair id='port' name='port' value='8080'/></instance_attributes>";
+    cluster.configure(
+        "resources",
+        &format!("<primitive id='db' class='ocf' provider='test' type='Test'>{port}</primitive>"),
+    );
+    cluster.set_option("stonith-enabled", "false");
+    cluster.executors.activations.push(Activation {
+        resource: "db".to_owned(),
+        action: "start".to_owned(),
+        user_data: format!("1:0:0:{}", first_dc().replace('1', "7")),
+        class: Some("ocf".to_owned()),
+        provider: Some("test".to_owned()),
+        kind: Some("Test".to_owned()),
+        parameters: [("port".to_owned(), "80".to_owned())].into(),
+    });
+    cluster
+}
+
+/// Returns that cluster after the controller of node 2 has crashed.
+fn crashed() -> Cluster {
+    let mut cluster = reconfigured(Cluster::with_agents());
+    cluster.restart(2);
+    cluster
+}
+
+/// Has `db` probed on node 2, with one exit code for each run of its agent. Returns the ports that the agent got.
+fn probe(cluster: &mut Cluster, codes: &[i32]) -> Vec<String> {
+    cluster.run(&[operation("db_monitor_0", 2, &format!("{PROBE} port='8080'"))]);
+    codes.iter().for_each(|code| cluster.finish("db_monitor_0", *code));
+    cluster.change_configuration();
+    cluster.executors.runs.iter().map(|run| run.parameters["port"].clone()).collect()
+}
+
+fn would_restart(cluster: &Cluster) -> bool {
+    let mut plan = core_scheduler::schedule(cluster.planned(), core_scheduler::Settings::default());
+    drop(plan.write_graph(0));
+    plan.pending_actions().iter().any(|action| action.contains("db_stop_0"))
+}
+
+#[test]
+fn a_change_is_still_applied_after_a_crash() {
+    let mut cluster = crashed();
+    assert_eq!(probe(&mut cluster, &[0]), ["80"]);
+    assert!(would_restart(&cluster));
+
+    cluster.run(&[operation("db_stop_0", 2, "port='8080'")]);
+    assert_eq!(cluster.executors.runs.last().unwrap().parameters["port"], "80");
+}
+
+#[test]
+fn a_resource_that_was_restarted_by_hand_is_found_by_a_second_probe() {
+    let mut cluster = crashed();
+    assert_eq!(probe(&mut cluster, &[7, 0]), ["80", "8080"]);
+    assert_eq!(cluster.read("//lrm_rsc_op[@id='db_last_0']", "rc-code").as_deref(), Some("0"));
+}
+
+#[test]
+fn a_refresh_or_the_switch_lets_a_probe_adopt_a_change() {
+    let mut cluster = crashed();
+    cluster.request(2, "probe_again", "db");
+    cluster.pass_seconds(1);
+    assert_eq!(probe(&mut cluster, &[0]), ["8080"]);
+
+    let mut cluster = crashed();
+    cluster.set_option("disabled-safeguards", "EvidenceOutlivesHistory");
+    assert_eq!(probe(&mut cluster, &[0]), ["8080"]);
+}
+
+#[test]
+fn what_outlives_a_cluster_restart_is_probed_before_the_unfencing() {
+    let may_have_survived = |cluster: &Cluster| {
+        let (_, input) = cluster.plan_request.as_ref().unwrap();
+        Doubt::read_all(input).unwrap().iter().any(|doubt| doubt.was_fenced && doubt.node == "n2")
+    };
+
+    let mut cluster = reconfigured(Cluster::new());
+    cluster.settings.has_run_since_boot = true;
+    let mut cluster = cluster.with_nodes(&ALL);
+    cluster.metadata = Some("<resource-agent/>");
+    assert!(may_have_survived(&cluster));
+    probe(&mut cluster, &[7, 7]);
+    assert!(cluster.doubts().is_empty());
+
+    assert!(!may_have_survived(&crashed()));
+}
