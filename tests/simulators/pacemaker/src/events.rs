@@ -92,6 +92,8 @@ pub(crate) enum Input {
     Disconnect(ClientId),
     /// Something on a controller's connection to the remote node.
     Remote(ClientId, Segment),
+    /// Whether the port of the remote node was open when the controller tried it.
+    Port(bool),
 }
 
 /// What a controller receives on its connection to the remote node.

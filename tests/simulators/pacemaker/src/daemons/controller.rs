@@ -249,6 +249,10 @@ impl Cluster {
             Input::Lost(part) => self.handle_lost_daemon(node, part),
             Input::Retry => self.connect_controller_to_fencer(node),
             Input::Remote(client, segment) => self.handle_segment(node, client, segment),
+            Input::Port(is_open) => {
+                let name = scenario::Host::REMOTE.name();
+                self.drive_controller(node, |machine, now| machine.handle_remote_port(name, is_open, now));
+            }
             Input::Stop => self.drive_controller(node, Machine::handle_stop),
             _ => {}
         }

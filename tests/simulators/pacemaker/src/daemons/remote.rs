@@ -85,6 +85,14 @@ impl Cluster {
 
     /// Carries out a controller's action for the remote node, on which no tools run.
     pub(super) fn carry_out_for_remote(&mut self, node: usize, action: &RemoteAction) {
+        if matches!(action, RemoteAction::TryPort { .. }) {
+            let listens = self.nodes[self.remote()].executor.as_ref().is_some_and(|executor| executor.is_listening);
+            let answer = Input::Port(listens && self.reaches(node, self.remote()));
+            let life = self.nodes[node].life(Part::Controller);
+            self.queue.add(Duration::from_millis(WAY.1), Event::Input(node, Part::Controller, life, answer));
+            return;
+        }
+
         if matches!(action, RemoteAction::Connect { .. } | RemoteAction::Disconnect) {
             self.close_link(node);
         }
