@@ -1,8 +1,10 @@
 //! Runs Systole's attribute daemon below Debian's pacemakerd, with Debian's other daemons and tools, on a virtual host. Skipped
 //! without root or Debian's packages.
 
-use std::process::Stdio;
+use pacemaker_client::executor::{Client, Command};
+use std::{process::Stdio, time::Duration};
 use testkit::{
+    library::child_arguments,
     node::Node,
     pacemaker::{self, IN_CLUSTER, Running, prepare, shell},
 };
@@ -81,6 +83,33 @@ fn requests_are_carried_out_or_make_the_tool_fail() {
     let Some(node) = start("attrd: refusals", our_program()) else { return };
     let outcome = shell(&node.host, include_str!("refusals.sh"));
     assert!(outcome.success(), "{outcome:?}\n{}", node.log());
+}
+
+/// Makes the executor send more events to each of its clients than one may leave unread. Runs on the virtual host.
+#[test]
+#[ignore = "child program"]
+fn the_busy_client() {
+    let mut executor = Client::connect("busy").expect("an executor");
+    for _ in 0..1500 {
+        executor.call(&Command::poke()).expect("a reply");
+        while executor.next_event(Some(Duration::from_millis(5))).expect("a connection").is_some() {}
+    }
+}
+
+#[test]
+fn the_connection_for_alerts_reads_its_events() {
+    let Some(node) = start("attrd: alerts", our_program()) else { return };
+    let alert = "cibadmin --create --scope configuration --xml-text '<alerts><alert id=\"a\" path=\"/bin/true\"><select>
+          <select_attributes/></select></alert></alerts>'
+        for try in $(seq 100); do attrd_updater -n seen -U $try; sleep 0.2; grep -q 'Executing alert a' /run/log && exit; done; exit 1";
+    prepare(&node.host, alert).expect("an alert");
+
+    let this = std::env::current_exe().expect("this program");
+    let busy = node.host.command(&this.display().to_string()).args(child_arguments("the_busy_client")).output();
+    assert!(busy.as_ref().expect("nsenter runs").status.success(), "{busy:?}");
+
+    let evictions = shell(&node.host, "grep \"Evicting client with process ID $(pidof pacemaker-attrd) \" /run/log");
+    assert_eq!(evictions.stdout, "");
 }
 
 #[test]

@@ -12,15 +12,40 @@ use std::{
     cell::{Cell, RefCell},
     rc::Rc,
 };
-use tokio::sync::Mutex;
+use tokio::{
+    sync::Mutex,
+    task::{JoinHandle, spawn_local},
+};
 
 /// Maximum number of alerts that wait for the executor.
 const WAITING_MAX: usize = 10_000;
 
+/// A connection to the executor, with the task that discards its events. The executor sends the results of all operations to each
+/// client, and evicts one that does not read them.
+struct Link {
+    client: Rc<AsyncClient>,
+    reader: JoinHandle<()>,
+}
+
+impl Link {
+    fn new(client: AsyncClient) -> Link {
+        let client = Rc::new(client);
+        let events = client.clone();
+        let reader = spawn_local(async move { while events.next_event().await.is_ok() {} });
+        Link { client, reader }
+    }
+}
+
+impl Drop for Link {
+    fn drop(&mut self) {
+        self.reader.abort();
+    }
+}
+
 /// The alerts in the CIB, and the connection to the executor. It is opened for the first alert.
 pub struct Alerts {
     alerts: RefCell<Vec<Alert>>,
-    executor: Mutex<Option<AsyncClient>>,
+    executor: Mutex<Option<Link>>,
     /// Number of alerts that wait for the executor.
     waiting: Cell<usize>,
     /// Name of the daemon as a client of the executor.
@@ -85,8 +110,8 @@ impl Alerts {
             if executor.is_none() {
                 *executor = self.connect().await;
             }
-            let Some(client) = &*executor else { return false };
-            match client.call(command).await {
+            let Some(link) = &*executor else { return false };
+            match link.client.call(command).await {
                 Ok(reply) => return executor::rc_of(&reply) == Some(0),
                 Err(_) => *executor = None,
             }
@@ -95,8 +120,8 @@ impl Alerts {
     }
 
     /// Connects to the executor and registers; `None` if that fails.
-    async fn connect(&self) -> Option<AsyncClient> {
+    async fn connect(&self) -> Option<Link> {
         let settings = Settings { is_verbatim: false, ..Settings::new(self.name) };
-        AsyncClient::connect_with(settings, self.buffer).await.ok()
+        AsyncClient::connect_with(settings, self.buffer).await.ok().map(Link::new)
     }
 }
