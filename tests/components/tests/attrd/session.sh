@@ -31,7 +31,7 @@ run attrd_updater -n late -U y; values
 run attrd_updater -n hidden -p -U 1
 run attrd_updater -n hidden -Q; values
 run attrd_updater -n '#odd:name' -U '<&>'; values
-run attrd_updater -n color -U RED
+run attrd_updater -n color -U red
 run attrd_updater -n color -Q
 run attrd_updater -R
 

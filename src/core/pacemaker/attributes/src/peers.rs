@@ -3,7 +3,7 @@
 use crate::{
     Attributes, CallId,
     remotes::Comparison,
-    table::{SetResult, Source, Value, is_equal, key, parse_dampening},
+    table::{SetResult, Source, Value, key, parse_dampening},
 };
 use core_cib_model::values::{format_millis, parse_interval};
 use core_messages::{
@@ -276,7 +276,7 @@ impl Attributes {
         let newer = |sent: Change| {
             let host = sent.host.as_deref().filter(|host| self.is_local_node(host))?;
             let name = sent.name.as_deref()?;
-            let is_outdated = !is_equal(self.table.current(name, host), sent.value.as_deref());
+            let is_outdated = self.table.current(name, host) != sent.value.as_deref();
             is_outdated.then(|| self.table.change(name, host)).flatten()
         };
         let values: Vec<Change> = sent.into_iter().filter_map(newer).collect();
@@ -329,7 +329,7 @@ impl Attributes {
         let value = self.table.value(name, &host);
         let current = value.and_then(Value::current).map(str::to_owned);
         let is_unconfirmed = value.map_or(self.is_recovering, |value| value.is_unconfirmed);
-        if is_unconfirmed || is_equal(current.as_deref(), change.value.as_deref()) {
+        if is_unconfirmed || current == change.value {
             self.apply_change(from, change, now);
             return None;
         }
@@ -399,7 +399,7 @@ impl Attributes {
         self.use_recovered_values(&recovered, false, now);
         known.retain(|change| {
             let value = change.name.as_deref().and_then(|name| self.table.current(name, from));
-            !is_equal(value, change.value.as_deref())
+            value != change.value.as_deref()
         });
         let writer = self.writer.as_deref().and_then(|writer| self.nodes.member(writer));
         let knows_more = is_witness(self.own.node) && writer.is_some_and(|writer| !is_witness(writer.node));
@@ -426,7 +426,7 @@ impl Attributes {
             return self.apply_change(from, &change, now);
         };
         let is_replaced = self.sent.contains_key(&(name.clone(), key(host)));
-        if !is_replaced && !is_equal(fresh.current(), change.value.as_deref()) {
+        if !is_replaced && fresh.current() != change.value.as_deref() {
             self.send_changes(vec![Change {
                 value: fresh.current().map(str::to_owned),
                 user: fresh.user.clone(),

@@ -187,14 +187,6 @@ pub(crate) fn parse_dampening(change: &Change) -> Option<Duration> {
     Some(Duration::from_millis(u64::try_from(millis).ok()?).min(DAMPENING_MAX))
 }
 
-/// Returns whether two values are equal, ignoring case as the reference's daemons do.
-pub(crate) fn is_equal(one: Option<&str>, other: Option<&str>) -> bool {
-    match (one, other) {
-        (Some(one), Some(other)) => one.eq_ignore_ascii_case(other),
-        _ => one == other,
-    }
-}
-
 /// Returns a node's key. Names of nodes ignore case.
 pub(crate) fn key(host: &str) -> String {
     host.to_ascii_lowercase()
@@ -288,7 +280,7 @@ impl Table {
         let (size, is_new) = (attribute.size_of(name, host, new), !attribute.values.contains_key(&key(host)));
         let value =
             attribute.values.entry(key(host)).or_insert_with(|| Value { host: host.to_owned(), ..Value::default() });
-        if is_equal(value.current(), new) {
+        if value.current() == new {
             self.removed += if is_new { size } else { 0 };
             return SetResult::Unchanged;
         }

@@ -503,3 +503,12 @@ fn patched_unfencing_digests_outlast_a_join_and_a_crash() {
         assert_eq!(group.values("#digests-all", "n1"), ["new"; 3]);
     }
 }
+
+#[test]
+fn a_value_that_differs_only_in_case_is_a_change() {
+    let mut group = Group::new(2);
+    group.request(1, &update("path", "/srv/data"));
+    group.request(1, &update("path", "/srv/Data"));
+    assert_eq!(group.values("path", "n2"), ["/srv/Data", "/srv/Data"]);
+    assert_eq!(group.stored("n2", "path"), Some("/srv/Data"));
+}
