@@ -20,6 +20,8 @@ use std::time::Duration;
 pub(crate) struct Configuration {
     /// Devices that this node may use.
     pub(crate) devices: Vec<Device>,
+    /// The value of `symmetric-cluster`.
+    pub(crate) is_symmetric: bool,
     pub(crate) levels: Vec<Level>,
     pub(crate) attributes: NodeAttributes,
     /// Nodes that have an id in corosync.
@@ -85,6 +87,7 @@ impl Configuration {
         let timeout = watchdog_timeout(status.options.text("stonith-watchdog-timeout"), sbd_timeout.as_deref());
         Configuration {
             devices,
+            is_symmetric: status.options.is_symmetric,
             levels: levels.filter_map(|level| Level::of(&input.cib, level)).collect(),
             attributes: status
                 .nodes

@@ -19,6 +19,7 @@ use std::{
 /// counts for all nodes.
 #[derive(Debug, Default)]
 pub struct Coverage {
+    node_names: BTreeSet<NodeName>,
     /// The devices that each node may use, by the node's name.
     devices: BTreeMap<String, Vec<Device>>,
     /// All devices, also those that no node may use.
@@ -62,6 +63,7 @@ impl Coverage {
         let read = |rsc| Device::new(device_of(&status, rsc, None), input.release, &mut Vec::new());
         let configured = configured.into_iter().map(read).collect();
         let mut coverage = Coverage { configured, action: status.options.fence_action.clone(), ..Coverage::default() };
+        coverage.node_names = status.nodes.ids().map(|node| status[node].name.as_str().into()).collect();
         for node in status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node)) {
             let (node, sbd_timeout) = (status[node].name.clone(), sbd_timeout.map(str::to_owned));
             let settings = Settings { node: node.into(), sbd_timeout, release: input.release, ..Settings::default() };
@@ -173,7 +175,8 @@ impl Coverage {
         for local_node in delegates {
             let broken = self.broken_routes.get(&[*local_node, target].map(str::to_owned));
             for device in self.devices.get(*local_node).into_iter().flatten().filter(is_used) {
-                if broken.is_some_and(|broken| broken.contains(&device.definition.id)) {
+                let is_broken = broken.is_some_and(|broken| broken.contains(&device.definition.id));
+                if is_broken || device.would_hit_other_node(target, &self.node_names) {
                     continue;
                 }
                 let task = Task { action: "off", target, local_node: &NodeName::from(*local_node), allows_self };

@@ -25,6 +25,7 @@ mod owner;
 mod query;
 #[cfg(test)]
 mod tests;
+mod usable;
 
 pub use action::{Action, AgentExit, RunId};
 pub use agent::Agent;

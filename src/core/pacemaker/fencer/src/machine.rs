@@ -8,6 +8,7 @@ use crate::delegate::Delegate;
 use crate::held::{HeldRequest, HeldRequests};
 use crate::nodes::Nodes;
 use crate::owner::{Owner, Watchdog};
+use crate::usable::UsableDevices;
 use core_agents::{ExecStatus, Outcome};
 use core_cib::{Follower, Update};
 use core_cib_model::values::{DateTime, NodeName};
@@ -70,6 +71,7 @@ pub struct Settings {
 pub struct Fencer {
     settings: Settings,
     cib: Follower,
+    devices: UsableDevices,
     clients: Clients,
     owner: Owner,
     delegate: Delegate,
@@ -97,6 +99,7 @@ impl Fencer {
     pub fn new(settings: Settings) -> Fencer {
         Fencer {
             cib: Follower::default(),
+            devices: UsableDevices::default(),
             clients: Clients::default(),
             owner: Owner::new(&settings.node, settings.release),
             delegate: Delegate::new(settings.node.clone(), settings.is_alone, settings.release),
@@ -125,7 +128,8 @@ impl Fencer {
         match (update, self.cib.cib()) {
             (Update::Configuration, Some(cib)) => {
                 let mut lines = vec![LogLine::new(Level::Info, "cib_devices_update", "Updating device list from CIB")];
-                let found = Configuration::read(cib, &self.settings, local, &mut lines);
+                let mut found = Configuration::read(cib, &self.settings, local, &mut lines);
+                found.devices = self.devices.update(cib, found.is_symmetric, found.devices, &mut lines);
                 self.output.extend(lines.into_iter().map(Action::Log));
                 self.configure(found, now);
             }
@@ -138,12 +142,13 @@ impl Fencer {
 
     /// Passes nodes, devices, levels and watchdog settings from the CIB to the owner and the delegate.
     fn configure(&mut self, found: Configuration, now: Now) {
-        let Configuration { devices, levels, attributes, nodes, watchdog_timeout, safeguards } = found;
+        let Configuration { devices, levels, attributes, nodes, watchdog_timeout, safeguards, .. } = found;
         self.change_nodes(|known| known.configure(nodes));
         self.delegate.configure(devices, !watchdog_timeout.is_zero(), now);
         self.owner.set_levels(levels);
         self.delegate.set_safeguards(safeguards.clone());
         self.owner.set_safeguards(safeguards);
+        self.delegate.set_node_names(attributes.keys().map(|name| name.as_str().into()).collect());
         self.owner.set_node_attributes(attributes);
         let nodes = self.delegate.watchdog_nodes().filter(|nodes| !nodes.is_empty());
         let nodes = nodes.map(|nodes| nodes.iter().cloned().collect());

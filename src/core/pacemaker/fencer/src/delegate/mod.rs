@@ -51,6 +51,8 @@ pub(crate) struct Delegate {
     held: Vec<RequestContext>,
     safeguards: Safeguards,
     nodes: Nodes,
+    /// Names of all nodes in the CIB, including remote ones.
+    node_names: BTreeSet<NodeName>,
     /// Names of all nodes whose fencers can receive messages.
     members: BTreeSet<NodeName>,
     /// Nodes that fence themselves by their watchdog. An empty list means all nodes, and `None` means no node.
@@ -73,6 +75,7 @@ impl Delegate {
             held: Vec::new(),
             safeguards: Safeguards::default(),
             nodes: Nodes::default(),
+            node_names: BTreeSet::new(),
             members: BTreeSet::new(),
             watchdog_nodes: None,
             last_id: 0,
@@ -97,6 +100,11 @@ impl Delegate {
     /// Sets the ids and names of the cluster's nodes, for agents that need the id.
     pub(crate) fn set_nodes(&mut self, nodes: Nodes) {
         self.nodes = nodes;
+    }
+
+    /// Sets the names of all nodes in the CIB, including remote ones.
+    pub(crate) fn set_node_names(&mut self, names: BTreeSet<NodeName>) {
+        self.node_names = names;
     }
 
     /// Sets the safeguards that are on.

@@ -86,6 +86,9 @@ impl Delegate {
             };
             let task = Task { action, target, local_node: &self.local_node, allows_self };
             let (can, reason) = match device.can_fence(task, now.monotonic) {
+                _ if device.would_hit_other_node(target, &self.node_names) => {
+                    (false, "pcmk_host_map has that name as the port of another node".to_owned())
+                }
                 Answer::Ask(check) => {
                     questions.push((id.clone(), check));
                     continue;

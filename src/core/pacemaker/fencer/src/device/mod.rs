@@ -12,7 +12,7 @@ pub(crate) use parameters::{HostCheck, Parameters, is_fencing};
 use crate::Action;
 use core_messages::fencer::{ActionSettings, Device as Definition, Offer, Supports};
 use core_types::{Change, Level, LogLine, Release};
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 use targets::{has_name, parse_plain_ports, parse_ports};
 
 /// Time for which a list of targets from an agent is used.
@@ -134,6 +134,13 @@ impl Device {
     pub(crate) fn port(&self, target: &str) -> Option<&str> {
         let mut ports = self.ports.iter().rev();
         ports.find(|(name, _)| name == target).map(|(_, port)| port.as_str())
+    }
+
+    /// Returns whether fencing one of the cluster's `nodes` would switch another one. A target without an entry in `pcmk_host_map`
+    /// is its own port, and the map may give that port to another node.
+    pub(crate) fn would_hit_other_node(&self, target: &str, nodes: &BTreeSet<NodeName>) -> bool {
+        let is_taken = self.ports.iter().any(|(name, port)| port.eq_ignore_ascii_case(target) && nodes.contains(name));
+        is_taken && self.port(target).is_none() && nodes.contains(&NodeName::from(target))
     }
 
     /// Returns whether an action must run on this device even if another one succeeds. Only `on` can be required, for

@@ -163,3 +163,57 @@ fn a_change_of_symmetric_cluster_counts_at_once() {
     );
     assert_eq!(sim.query("n1")(&sim), Some(Vec::new()));
 }
+
+impl Simulation {
+    /// Gives the fencer a CIB with these sections, in which the nodes `me`, `n1` and `n2` have the attribute `#health`.
+    fn configure_with_health(&mut self, health: &str, sections: &str) {
+        let node = |(id, name)| {
+            format!(
+                "<node id='{id}' uname='{name}'><instance_attributes id='i{id}'>\
+                 <nvpair id='h{id}' name='#health' value='{health}'/></instance_attributes></node>"
+            )
+        };
+        let nodes = [(1, "me"), (2, "n1"), (3, "n2")].map(node).concat();
+        let text = format!("<cib><configuration><nodes>{nodes}</nodes>{sections}</configuration></cib>");
+        let cib = Document::parse(&text, core_xml::Limits::default()).unwrap();
+        self.fencer.replace_cib(cib, DateTime::EPOCH, self.now());
+        self.run_actions();
+    }
+}
+
+#[test]
+fn a_node_attribute_takes_no_device_away_until_resources_or_constraints_change() {
+    let sections = |constraint: &str, options: &str| {
+        format!(
+            "<crm_config><cluster_property_set id='s'>{options}</cluster_property_set></crm_config><resources>{}</resources>\
+             <constraints><rsc_location id='l' rsc-pattern='.*'><rule id='r' score-attribute='#health'>\
+             <expression id='e' attribute='#uname' operation='defined'/></rule></rsc_location>{constraint}</constraints>",
+            device("a", "fence_x", &[]) + &device("b", "fence_x", &[])
+        )
+    };
+    let refresh = "<nvpair id='o' name='last-lrm-refresh' value='1'/>";
+    let ban = "<rsc_location id='ban' rsc='a' node='me' score='-INFINITY'/>";
+
+    let mut sim = Simulation::new();
+    for (health, constraint, options, count) in [
+        ("0", "", "", 2),
+        ("-1000000", "", "", 2),
+        ("-1000000", "", refresh, 2),
+        ("-1000000", ban, refresh, 0),
+        ("0", ban, refresh, 1),
+    ] {
+        sim.configure_with_health(health, &sections(constraint, options));
+        assert_eq!(sim.query("n1")(&sim).unwrap().len(), count, "{health} {constraint} {options}");
+    }
+}
+
+#[test]
+fn a_device_does_not_fence_a_node_whose_name_is_the_port_of_another() {
+    let maps = [("crossed", "n1:n2"), ("own", "n2:n1"), ("long", "n2.example.com:n2"), ("machine", "n1:vm1")];
+    let devices = maps.map(|(id, map)| device(id, "fence_x", &[("pcmk_host_map", map)])).concat();
+    let mut sim = Simulation::new();
+    sim.configure_with_health("0", &format!("<resources>{devices}</resources>"));
+
+    assert_eq!(sim.query("n2")(&sim).unwrap(), ["long", "own"]);
+    assert_eq!(sim.query("vm1")(&sim).unwrap(), ["machine"]);
+}
