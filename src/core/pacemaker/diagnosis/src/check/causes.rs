@@ -5,6 +5,7 @@ use crate::{Instance, advice, forecast::service_of, readiness::subjects::read_lo
 use core_agents::FENCER_LOST;
 use core_cib_model::values::INFINITY;
 use core_scheduler::{Bond, Ground, Motive, Plan, Tense, enumerate};
+use core_scheduler_base::placement::constraint_id;
 use core_status::{Role, RscId, Status, Task};
 use std::collections::BTreeSet;
 
@@ -142,10 +143,12 @@ impl Bench {
         // Any negative score keeps a fencer from using a device.
         for ban in read_locations(status).all().filter(|ban| [device, top].contains(&ban.rsc)) {
             let nodes = ban.nodes.iter().filter(|(_, score)| *score < 0).map(|(node, _)| status[*node].name.as_str());
-            let nodes: Vec<&str> = nodes.filter(|node| *node != target && delegates.contains(node)).collect();
+            let mut nodes: Vec<&str> = nodes.filter(|node| *node != target && delegates.contains(node)).collect();
+            nodes.sort_unstable();
             if !nodes.is_empty() {
-                causes.push(format!("from {} by location {}", enumerate(&nodes), ban.id));
-                remedies.push(advice::for_ban(status, &ban.id, &status[ban.rsc].id, &enumerate(&nodes)));
+                let constraint = constraint_id(status, &ban.id);
+                causes.push(format!("from {} by location {constraint}", enumerate(&nodes)));
+                remedies.push(advice::for_ban(status, constraint, &status[ban.rsc].id, &enumerate(&nodes)));
             }
         }
         causes.sort();

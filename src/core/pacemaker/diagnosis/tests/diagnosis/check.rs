@@ -117,6 +117,17 @@ fn a_device_that_only_its_target_may_use_fences_nothing() {
 }
 
 #[test]
+fn a_device_that_a_rule_bans_is_explained_with_the_rule_s_constraint() {
+    let devices = device("power", &[("pcmk_host_list", "n2 n3")]) + &device("own", &[("pcmk_host_map", "n1:7")]);
+    let ban = "<rsc_location id='all' rsc='own'><rule id='rule' score='-INFINITY'>\
+               <expression id='any' attribute='#uname' operation='ne' value='n1'/></rule></rsc_location>";
+    let check = check(&Setup { devices, ..Setup::shop() }.and(ban));
+
+    let losses = found(&check, "node-loss").concat();
+    assert!(losses.contains("own is banned from n2 and n3 by location all)"), "{losses}");
+}
+
+#[test]
 fn a_stale_replica_is_named_beside_a_banned_one() {
     let cib = Setup::replicated()
         .and("<rsc_location id='no' rsc='dbs' role='Promoted' node='n3' score='-INFINITY'/>")

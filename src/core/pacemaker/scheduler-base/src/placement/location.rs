@@ -362,3 +362,12 @@ fn add_to_scores(status: &mut Status, rsc: RscId, location: &Location, nodes: &[
         }
     }
 }
+
+/// Returns the id of the constraint that a [`Location`] with this id comes from. The location of a rule has the rule's id.
+#[must_use]
+pub fn constraint_id<'a>(status: &'a Status, id: &'a str) -> &'a str {
+    let cib = &status.input.cib;
+    let mut owners = std::iter::successors(cib.with_id(id).first().copied(), |element| cib.parent(*element));
+    let constraint = owners.find(|element| cib.is_named(*element, "rsc_location"));
+    constraint.and_then(|element| cib.id(element)).unwrap_or(id)
+}

@@ -10,5 +10,5 @@ mod location;
 mod sets;
 
 pub use criteria::{Criterion, apply_criteria, apply_criteria_with_observer, banned_by_threshold};
-pub use location::{Location, Locations, is_in_effect, parse_resource_pattern};
+pub use location::{Location, Locations, constraint_id, is_in_effect, parse_resource_pattern};
 pub use sets::{ResourceSet, Target, resolve, sets_of};

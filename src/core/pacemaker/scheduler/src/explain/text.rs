@@ -3,7 +3,7 @@
 use super::{Cause, Part, Trace};
 use crate::{Action, ActionFlags, ColocationId, Colocations, Draft, Reason, summary::reason_of};
 use core_cib_model::values::{INFINITY, add_scores, format_score};
-use core_scheduler_base::placement::Locations;
+use core_scheduler_base::placement::{Locations, constraint_id};
 use core_status::{Markup, NodeIndex, Outline, Role, RscId, Task};
 
 /// A location constraint with the score `-INFINITY`.
@@ -278,14 +278,11 @@ impl Explainer<'_> {
 
     /// Returns the id of the location constraint that has this id or a rule with it. `None` for the health of nodes.
     pub(super) fn location_id(&self, id: &str) -> Option<String> {
-        let cib = &self.draft.status.input.cib;
-        let Some(element) = cib.with_id(id).first() else {
-            // the cluster adds constraints for the members of sets, too
-            return (self.draft.status.options.text("node-health-strategy") != Some(id)).then(|| id.to_owned());
-        };
-        let mut owners = std::iter::successors(Some(*element), |element| cib.parent(*element));
-        let constraint = owners.find(|element| cib.is_named(*element, "rsc_location"));
-        Some(constraint.and_then(|element| cib.id(element)).unwrap_or(id).to_owned())
+        let status = &self.draft.status;
+        // the cluster adds constraints for the members of sets, too
+        let is_of_health =
+            status.input.cib.with_id(id).is_empty() && status.options.text("node-health-strategy") == Some(id);
+        (!is_of_health).then(|| constraint_id(status, id).to_owned())
     }
 
     /// Returns the location constraints that ban resources from nodes.
