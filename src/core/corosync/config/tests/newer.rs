@@ -153,6 +153,17 @@ fn a_reload_changes_the_backoff_and_the_relay() {
 }
 
 #[test]
+fn the_backoff_and_the_relay_cause_warnings_where_they_cannot_work() {
+    let advice = |totem: &str, interface: &str| start(&conf(totem, interface)).unwrap().advice();
+    assert_eq!(advice("rejoin_backoff: 1000\nknet_relay: yes", ""), "");
+    assert_eq!(advice("transport: udpu\nrejoin_backoff: 0\nknet_relay: no", ""), "");
+
+    assert!(advice("transport: udpu\nrejoin_backoff: 1000", "").starts_with("Ignoring totem.rejoin_backoff"));
+    assert!(advice("transport: udpu\nknet_relay: yes", "").starts_with("Ignoring totem.knet_relay"));
+    assert!(advice("knet_relay: yes", "knet_transport: sctp").starts_with("Ignoring totem.knet_relay"));
+}
+
+#[test]
 fn timers_that_come_near_a_watchdog_cause_a_warning() {
     assert_eq!(start(&conf("token: 18000", "")).unwrap().advice(), "");
     assert!(start(&conf("token: 20000", "")).unwrap().advice().starts_with("The ring stops for 44 s"));

@@ -25,9 +25,25 @@ fn unimplemented_settings(map: &Map) -> Vec<String> {
 }
 
 impl TotemConfig {
+    /// Returns a warning for each of Systole's own settings that has no effect with this transport.
+    fn ignored_own_settings(&self, map: &Map) -> Vec<String> {
+        let is_knet = self.transport == TransportKind::Knet;
+        let has_sctp = self.links.iter().any(|link| link.configured && link.protocol == KnetProtocol::Sctp);
+
+        let mut lines = Vec::new();
+        if map.text("totem.knet_relay") == Some("yes") && (!is_knet || has_sctp) {
+            lines.push("Ignoring totem.knet_relay: it needs the transport knet, with all links over UDP".to_owned());
+        }
+        if map.u32("totem.rejoin_backoff").is_some_and(|millis| millis > 0) && !is_knet {
+            lines.push("Ignoring totem.rejoin_backoff: it needs the transport knet".to_owned());
+        }
+        lines
+    }
+
     /// Returns warnings for the log, at start and after a reload.
     pub fn advice(&self, map: &Map) -> Vec<String> {
         let mut lines = unimplemented_settings(map);
+        lines.extend(self.ignored_own_settings(map));
         if let Some(text) = map.text(dscp::KEY) {
             lines.push(format!("Ignoring {} \"{text}\": use 0 to 63, cs0 to cs7, af11 to af43, or ef", dscp::KEY));
         }
