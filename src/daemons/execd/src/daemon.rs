@@ -141,7 +141,9 @@ impl Daemon {
             Event::Answered(id, answer) => executor.handle_systemd_reply(id, answer, now),
             Event::JobRemoved(job) => executor.job_removed(&job, now),
             Event::Found(id, class) => executor.handle_service_class(id, class, now),
-            Event::ServiceExited(resource) => executor.handle_service_exit(&resource, now),
+            Event::ServiceExited { resource, is_host_stopping } => {
+                executor.handle_service_exit(&resource, is_host_stopping, now);
+            }
             Event::NotWatched(resource, reason) => executor.handle_watch_failure(&resource, &reason),
         }
         drop(executor);

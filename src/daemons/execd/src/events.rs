@@ -23,7 +23,7 @@ pub(crate) enum Event {
     /// The actual class of a "service" agent; `None` if there is no such agent.
     Found(OperationId, Option<Class>),
     /// The watched service of this resource has exited.
-    ServiceExited(String),
+    ServiceExited { resource: String, is_host_stopping: bool },
     /// The service of a resource cannot be watched, for this reason.
     NotWatched(String, String),
 }

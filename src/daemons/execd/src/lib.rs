@@ -10,6 +10,7 @@ mod arguments;
 mod daemon;
 mod events;
 mod fencer;
+mod pid_file;
 mod processes;
 mod records;
 mod remote;

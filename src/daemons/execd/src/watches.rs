@@ -1,63 +1,69 @@
 //! Waits for the exits of services: with a pidfd for the process in a pid file, and with systemd's signals for a unit.
 
 use crate::events::{Event, Events};
+use crate::pid_file::read_pid;
 use crate::units::{self, Systemd};
 use core_executor::Service;
-use nix::libc::O_NONBLOCK;
-use std::{
-    cell::RefCell,
-    collections::HashMap,
-    fs::File,
-    io::{self, Read},
-    os::unix::fs::OpenOptionsExt,
-    rc::Rc,
-    thread,
-};
+use std::{cell::RefCell, collections::HashMap, io, path::PathBuf, rc::Rc, sync::Arc, thread, time::Duration};
 use sys_poll::Readable;
 use sys_process::Watched;
 use tokio::{
-    sync::oneshot,
+    sync::{Mutex, oneshot},
     task::{JoinHandle, spawn_local},
+    time::timeout,
 };
 
-/// Number of bytes that are read from a pid file.
-const PID_FILE_MAX: u64 = 64;
+/// Time that a watch waits for an earlier one to have read the pid file.
+const READ_TIMEOUT: Duration = Duration::from_secs(5);
+/// Time that an exit waits for systemd to say whether the host is shutting down.
+const SYSTEMD_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Locked while a thread reads a resource's pid file, so that storage that hangs holds only one thread.
+type Turn = Arc<Mutex<()>>;
 
 /// A task for each watched resource.
 pub(crate) struct Watches {
-    tasks: RefCell<HashMap<String, JoinHandle<()>>>,
+    tasks: RefCell<HashMap<String, (JoinHandle<()>, Turn)>>,
+    /// Locked while a thread asks systemd, so that a bus that hangs holds only one thread.
+    question: Turn,
     systemd: Rc<Systemd>,
     events: Rc<Events>,
 }
 
 impl Watches {
     pub(crate) fn new(systemd: Rc<Systemd>, events: Rc<Events>) -> Watches {
-        Watches { tasks: RefCell::default(), systemd, events }
+        Watches { tasks: RefCell::default(), question: Turn::default(), systemd, events }
     }
 
     /// Replaces or ends the watch of a resource. The new one ends with [`Event::ServiceExited`] or [`Event::NotWatched`].
     pub(crate) fn set(&self, resource: String, service: Option<Service>) {
         let mut tasks = self.tasks.borrow_mut();
-        let earlier = tasks.remove(&resource).map(Abort).filter(|task| !task.0.is_finished());
+        let (earlier, turn) = tasks.remove(&resource).unzip();
+        let earlier = earlier.map(Abort).filter(|task| !task.0.is_finished());
         let Some(service) = service else { return };
 
+        let turn = turn.unwrap_or_default();
+        let reading = turn.clone();
+        let question = self.question.clone();
         let systemd = self.systemd.clone();
         let events = self.events.clone();
         let name = resource.clone();
         let task = spawn_local(async move {
             let outcome = match service {
-                Service::PidFile(path) => await_process(&path, earlier).await,
+                Service::PidFile(path) => {
+                    await_process(&path, reading, earlier).await.map_err(|error| format!("{path}: {error}"))
+                }
                 Service::Unit(unit) => {
                     drop(earlier);
                     units::await_unit_exit(&systemd, &unit).await
                 }
             };
             events.add(match outcome {
-                Ok(()) => Event::ServiceExited(name),
+                Ok(()) => Event::ServiceExited { resource: name, is_host_stopping: is_host_stopping(question).await },
                 Err(reason) => Event::NotWatched(name, reason),
             });
         });
-        tasks.insert(resource, task);
+        tasks.insert(resource, (task, turn));
     }
 }
 
@@ -70,30 +76,37 @@ impl Drop for Abort {
     }
 }
 
-/// Waits until the process in a pid file exits. The `earlier` watch goes on until this one has begun.
-async fn await_process(path: &str, earlier: Option<Abort>) -> Result<(), String> {
-    // The file may be on storage that hangs. Its monitor then fails, so no further thread follows.
+/// Runs a step that may hang on a thread of its own, which the daemon's exit does not wait for. `turn` is held until it has ended.
+async fn run_on_thread<T: Send + 'static>(
+    turn: impl Send + 'static,
+    step: impl FnOnce() -> T + Send + 'static,
+) -> io::Result<T> {
     let (sender, receiver) = oneshot::channel();
-    let file = path.to_owned();
-    let reader = thread::Builder::new().spawn(move || sender.send(read_pid(&file)));
-    reader.map_err(|error| format!("no thread can read {path}: {error}"))?;
-    let pid = receiver.await.map_err(io::Error::other).flatten().map_err(|error| format!("{path}: {error}"))?;
+    thread::Builder::new().spawn(move || {
+        let _ignored = sender.send(step()); // the watch may have ended
+        drop(turn);
+    })?;
+    receiver.await.map_err(io::Error::other)
+}
+
+/// Returns whether the operating system is shutting down. Without an answer in time, the controller's notice has to do.
+async fn is_host_stopping(question: Turn) -> bool {
+    let ask =
+        async { run_on_thread(question.lock_owned().await, || sys_systemd::is_shutting_down(SYSTEMD_TIMEOUT)).await };
+    matches!(timeout(SYSTEMD_TIMEOUT, ask).await, Ok(Ok(true)))
+}
+
+/// Waits until the process in a pid file exits. The `earlier` watch goes on until this one has begun.
+async fn await_process(path: &str, reading: Turn, earlier: Option<Abort>) -> io::Result<()> {
+    let turn = timeout(READ_TIMEOUT, reading.lock_owned()).await.map_err(|_| io::Error::other("reading it hangs"))?;
+    let file = PathBuf::from(path);
+    let pid = run_on_thread(turn, move || read_pid(&file, nix::unistd::geteuid().as_raw())).await??;
 
     // From here on, the descriptor stands for this process, whoever gets its id later.
-    let process = Watched::attach(pid).map_err(|error| format!("process {pid} from {path}: {}", error.desc()))?;
-    let end = Readable::of(process.end_fd()).map_err(|error| format!("process {pid} from {path}: {error}"))?;
+    let process = Watched::attach(pid).map_err(|error| io::Error::other(error.desc()))?;
+    let end = Readable::of(process.end_fd())?;
     drop(earlier);
 
     let _ignored = end.ready().await; // readable or broken: the monitor finds out
     Ok(())
-}
-
-/// Returns the number with which a file begins. The error quotes nothing, because the service's user may have linked any file here.
-fn read_pid(path: &str) -> io::Result<u32> {
-    let mut start = Vec::new();
-    File::options().read(true).custom_flags(O_NONBLOCK).open(path)?.take(PID_FILE_MAX).read_to_end(&mut start)?;
-
-    let text = String::from_utf8_lossy(&start);
-    let pid = text.split_whitespace().next().and_then(|word| word.parse().ok()).filter(|pid| *pid > 0);
-    pid.ok_or_else(|| io::Error::other("it does not begin with a process id"))
 }

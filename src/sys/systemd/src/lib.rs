@@ -17,6 +17,7 @@ const SYSTEMD: &str = "org.freedesktop.systemd1";
 const OBJECT: &str = "/org/freedesktop/systemd1";
 const MANAGER: &str = "org.freedesktop.systemd1.Manager";
 const UNIT: &str = "org.freedesktop.systemd1.Unit";
+const SERVICE: &str = "org.freedesktop.systemd1.Service";
 const PROPERTIES: &str = "org.freedesktop.DBus.Properties";
 const JOB_REMOVED: &str = "JobRemoved";
 const PROPERTIES_CHANGED: &str = "PropertiesChanged";
@@ -164,6 +165,20 @@ impl Reply {
     }
 }
 
+/// Returns whether systemd has begun to shut the host down; false if that is unknown. Blocks, for each of two calls up to `limit`.
+#[must_use]
+pub fn is_shutting_down(limit: Duration) -> bool {
+    // as sd_booted(3)
+    if !std::path::Path::new("/run/systemd/system").is_dir() {
+        return false;
+    }
+    let Ok(bus) = Bus::connect() else { return false };
+
+    // This job is queued before the first unit stops, and ends after the last one.
+    let UnitAnswer::Path(target) = bus.call(&UnitCall::Load("shutdown.target".to_owned()), limit) else { return false };
+    matches!(bus.call(&UnitCall::Job(target), limit), UnitAnswer::Path(job) if job != "/")
+}
+
 /// Returns the error for a reply that never arrived.
 #[must_use]
 pub fn no_reply() -> UnitAnswer {
@@ -187,14 +202,15 @@ fn build_message(call: &UnitCall) -> Option<Message> {
         UnitCall::Restart(unit) => Some(to_manager("RestartUnit")?.append2(clean(unit), MODE)),
         UnitCall::Reload => to_manager("Reload"),
         UnitCall::List => to_manager("ListUnitFiles"),
-        UnitCall::Property(object, name) => build_property_query(clean(object), name),
-        UnitCall::Job(object) => build_property_query(clean(object), "Job"),
+        UnitCall::Property(object, name) => build_property_query(clean(object), UNIT, name),
+        UnitCall::Job(object) => build_property_query(clean(object), UNIT, "Job"),
+        UnitCall::StartTimeout(object) => build_property_query(clean(object), SERVICE, "TimeoutStartUSec"),
     }
 }
 
 /// Returns the call that gets a property of the unit at the path `object`; `None` if the path is invalid.
-fn build_property_query(object: String, name: &str) -> Option<Message> {
-    Some(Message::new_method_call(SYSTEMD, object, PROPERTIES, "Get").ok()?.append2(UNIT, name))
+fn build_property_query(object: String, interface: &str, name: &str) -> Option<Message> {
+    Some(Message::new_method_call(SYSTEMD, object, PROPERTIES, "Get").ok()?.append2(interface, name))
 }
 
 /// Returns the value or error in the reply to `call`; [`UnitAnswer::Unexpected`] if it has another type.
@@ -214,6 +230,10 @@ fn decode_reply(call: &UnitCall, mut reply: Message) -> UnitAnswer {
             let job = reply.read1::<Variant<(u32, dbus::Path<'_>)>>().ok();
             job.map(|job| UnitAnswer::Path(job.0.1.to_string()))
         }
+        UnitCall::StartTimeout(_) => reply.read1::<Variant<u64>>().ok().map(|micros| match micros.0 {
+            u64::MAX => UnitAnswer::Nothing,
+            micros => UnitAnswer::Time(Duration::from_micros(micros)),
+        }),
         UnitCall::List => {
             let files = reply.read1::<Vec<(String, String)>>().ok();
             files.map(|files| UnitAnswer::Names(files.into_iter().map(|(name, _)| name).collect()))

@@ -14,6 +14,8 @@ use std::time::Duration;
 pub const BUS: &str = include_str!("bus.conf");
 /// A file that exists once it serves calls.
 pub const IS_UP: &str = "/run/systemd-is-up";
+/// While this file exists, `shutdown.target` has a job.
+pub const IS_SHUTTING_DOWN: &str = "/run/systemd-is-shutting-down";
 
 const UNITS: &str = "/org/freedesktop/systemd1/unit/";
 /// Path of every job.
@@ -108,8 +110,12 @@ fn handle_call(
             if let Some(next) = queries.and_then(|queries| QUEUED_STATES.get(queries + 1)) {
                 states.insert(unit.to_owned(), next);
             }
-            let job = if queries.is_some() { JOB } else { "/" };
+            let is_shutting_down = unit == "shutdown_target" && fs::exists(IS_SHUTTING_DOWN).unwrap_or(false);
+            let job = if queries.is_some() || is_shutting_down { JOB } else { "/" };
             message.method_return().append1(Variant((1_u32, dbus::Path::new(job).expect("a path"))))
+        }
+        "Get" if first == "org.freedesktop.systemd1.Service" && second == "TimeoutStartUSec" => {
+            message.method_return().append1(Variant(3_000_000_u64))
         }
         "Get" => {
             let unit = object.strip_prefix(UNITS).unwrap_or_default();
@@ -136,6 +142,7 @@ fn handle_call(
                 let state = match (member, first) {
                     ("StopUnit", _) => "inactive",
                     (_, "lazy.service") => "activating",
+                    (_, "stuck.service") => "reloading",
                     (_, "queued.service") => QUEUED_STATES[0],
                     (_, "failing.service") => "failed",
                     _ => "active",

@@ -77,6 +77,8 @@ fn the_client() {
         "units" => units::run(),
         "queued" => units::start_queued(),
         "activating" => units::probe_activating(),
+        "reloading" => units::monitor_reloading(),
+        "watch" => watch_service(&mut TestClient::sign_on("one")),
         "fencing" => stop_fence_device(&mut TestClient::sign_on("one")),
         "orphans" => start_orphans(&mut TestClient::sign_on("one")),
         "probes" => probe_orphans(&mut TestClient::sign_on("one")),
@@ -204,6 +206,48 @@ fn the_probe_of_a_hanging_unit_times_out_where_debian_s_stays_pending() {
         let output = client_on(&host, "activating");
         let result = output.lines().find(|line| line.contains("lrmd_rsc_action=\"monitor\"")).expect("a result");
         assert!(result.contains(&format!("lrmd_exec_op_status=\"{status}\"")), "{output}");
+    }
+}
+
+#[test]
+fn the_monitor_of_a_hanging_reload_times_out_after_systemd_s_limit() {
+    let Some((host, _running)) = host_with_units("the hanging reload") else { return };
+    let _daemon = start(&host, our_program());
+
+    let output = client_on(&host, "reloading");
+    let results: Vec<&str> = output.lines().filter(|line| line.contains("lrmd_rsc_action=\"monitor\"")).collect();
+    assert!(results[0].contains("lrmd_exec_rc=\"0\""), "{output}");
+    assert!(results[1].contains("lrmd_exec_op_status=\"2\""), "{output}");
+    assert!(output.contains("waited for systemd's limit: true"), "{output}");
+}
+
+fn watch_service(client: &mut TestClient) {
+    client.register("db", "Agent");
+    client.exec_with("db", "monitor", 3_600_000, "", "", "CRM_meta_monitor_on_exit=\"/run/db.pid\"");
+    client.print_events(1);
+}
+
+/// Waits until the executor watches the service, kills that, and prints the executor's line about it.
+const KILL_SERVICE: &str = "executor=$(pgrep -f '[p]acemaker-execd$') pid=$(cat /run/db.pid)
+    for try in $(seq 300); do for each in $executor; do grep -qs \"^Pid:.$pid$\" /proc/$each/fdinfo/* && break 2; done; sleep 0.1; done
+    kill $pid
+    for try in $(seq 300); do grep 'The service of db has exited' /run/log && break; sleep 0.1; done";
+
+#[test]
+fn an_exit_causes_no_monitor_while_systemd_shuts_the_host_down() {
+    for (is_shutting_down, expected) in [(false, "; monitoring it now"), (true, "; not monitoring it now")] {
+        let Some((host, _running)) = host_with_units("the host's shutdown") else { return };
+        let service = "mkdir -p /run/systemd/system; echo 0 >/run/state/db
+            setsid sleep 300 </dev/null >/dev/null 2>&1 & echo $! >/run/db.pid";
+        assert!(shell(&host, service).success());
+        let _daemon = start(&host, our_program());
+        client_on(&host, "watch");
+
+        if is_shutting_down {
+            host.write(system_components::systemd::IS_SHUTTING_DOWN, "").expect("a file of the host");
+        }
+        let outcome = shell(&host, KILL_SERVICE);
+        assert!(outcome.stdout.contains(expected), "{outcome:?}");
     }
 }
 

@@ -43,7 +43,9 @@ impl Cluster {
                 self.queue_job(node, Action::Start, record)
             }
             UnitCall::Stop(_) => self.queue_job(node, Action::Stop, record),
-            UnitCall::Restart(_) | UnitCall::Reload | UnitCall::List => UnitAnswer::Unexpected,
+            UnitCall::Restart(_) | UnitCall::StartTimeout(_) | UnitCall::Reload | UnitCall::List => {
+                UnitAnswer::Unexpected
+            }
         };
         let delay = self.random_delay((1, 5));
         self.queue_input(None, node, Part::Executor, delay, Input::Systemd(operation, answer));

@@ -22,6 +22,7 @@ mod process;
 mod queues;
 mod secret;
 mod units;
+mod watch;
 
 pub use agent::{Agent, Backend, Invocation, missing, ocf_variable, ocf_variables, path};
 pub use class::Class;
@@ -47,3 +48,4 @@ pub use secret::{
 pub use units::{
     Override, UnitAction, UnitAnswer, UnitCall, UnitStep, unit_agents, unit_exists, unit_file, unit_override,
 };
+pub use watch::MonitorOnExit;

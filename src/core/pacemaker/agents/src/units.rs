@@ -5,6 +5,7 @@
 
 use crate::codes::ocf;
 use crate::outcome::{ExecStatus, Outcome};
+use std::time::Duration;
 
 /// Suffixes of units that can be resources.
 const UNIT_SUFFIXES: [&str; 5] = [".service", ".socket", ".mount", ".timer", ".path"];
@@ -16,6 +17,8 @@ const MISSING_UNIT_ERRORS: [&str; 3] = ["InvalidName", "LoadFailed", "NoSuchUnit
 /// Errors while systemd is off the bus, as during `systemctl daemon-reexec`.
 const OFF_BUS_ERRORS: [&str; 6] =
     ["NoReply", "ServiceUnknown", "NameHasNoOwner", "Timeout", "TimedOut", "Disconnected"];
+/// The states in which an active unit reloads its configuration or its mounts.
+const RELOAD_STATES: [&str; 2] = ["reloading", "refreshing"];
 const BUS_PREFIX: &str = "org.freedesktop.DBus.Error.";
 const SYSTEMD_ERROR_PREFIX: &str = "org.freedesktop.systemd1.";
 
@@ -28,6 +31,8 @@ pub enum UnitCall {
     Property(String, &'static str),
     /// Get the path of the open job of the unit with this object; `/` if there is none.
     Job(String),
+    /// Get the start timeout of the service with this object, which also limits its reloads. Returns nothing if it has none.
+    StartTimeout(String),
     /// Start the named unit. Returns the path of a job.
     Start(String),
     /// See [`UnitCall::Start`].
@@ -47,6 +52,8 @@ pub enum UnitAnswer {
     Path(String),
     /// A property's value.
     Text(String),
+    /// A length of time.
+    Time(Duration),
     /// A list of names.
     Names(Vec<String>),
     /// A reply of an unexpected type.
@@ -97,6 +104,8 @@ enum Stage {
     /// The open job of the unit, to check whether an earlier job is still open.
     OpenJob,
     State,
+    /// The time that systemd allows for a reload.
+    ReloadLimit,
     Job,
 }
 
@@ -114,6 +123,10 @@ pub struct UnitAction {
     call: UnitCall,
     /// Path of the job for a start, stop or restart, as long as it may be open.
     job: Option<String>,
+    /// Whether a monitor that meets a reload asks how long that may take.
+    asks_for_reload_limit: bool,
+    /// See [`UnitAction::reload`].
+    reload: Option<Duration>,
 }
 
 impl UnitAction {
@@ -126,7 +139,18 @@ impl UnitAction {
         let call = UnitCall::Load(unit_file(unit, false));
         let (unit, action) = (unit.to_owned(), action.to_owned());
         let (object, job) = (String::new(), None);
-        (UnitAction { unit, action, is_awaited, stage: Stage::Load, object, call: call.clone(), job }, call)
+        let action = UnitAction {
+            unit,
+            action,
+            is_awaited,
+            stage: Stage::Load,
+            object,
+            call: call.clone(),
+            job,
+            asks_for_reload_limit: false,
+            reload: None,
+        };
+        (action, call)
     }
 
     /// Makes a monitor return "pending" while this job of the unit is open, because the unit's state is meaningless before its
@@ -134,6 +158,19 @@ impl UnitAction {
     #[must_use]
     pub fn after_job(self, job: Option<String>) -> UnitAction {
         UnitAction { job, ..self }
+    }
+
+    /// Sets whether a monitor that finds the unit reloading also asks how long systemd allows for that.
+    #[must_use]
+    pub fn with_reload_limit(self, asks_for_reload_limit: bool) -> UnitAction {
+        UnitAction { asks_for_reload_limit, ..self }
+    }
+
+    /// Returns the time that systemd allows for the reload that a monitor has found; `None` if there is no reload. It is zero if
+    /// systemd has no limit, or was not asked.
+    #[must_use]
+    pub fn reload(&self) -> Option<Duration> {
+        self.reload
     }
 
     /// Returns the path of the job that this action started or waits for; `None` if it has ended.
@@ -191,6 +228,13 @@ impl UnitAction {
                 self.job = None;
                 self.query_state()
             }
+            (Stage::State, UnitAnswer::Text(state)) if RELOAD_STATES.contains(&state.as_str()) => self.handle_reload(),
+            (Stage::ReloadLimit, answer) => {
+                if let UnitAnswer::Time(limit) = answer {
+                    self.reload = Some(limit);
+                }
+                UnitStep::Done(Outcome::new(ocf::OK, ExecStatus::Done))
+            }
             (Stage::State, UnitAnswer::Text(state)) => UnitStep::Done(state_outcome(&state)),
             (Stage::State, _) => {
                 let reason = format!("Could not get state for unit {} from DBus", self.unit);
@@ -205,6 +249,17 @@ impl UnitAction {
                 UnitStep::Done(Outcome::with_reason(ocf::OK, ExecStatus::Done, reason))
             }
         }
+    }
+
+    /// Returns the next step of a monitor that has found its unit reloading. Such a unit counts as active.
+    fn handle_reload(&mut self) -> UnitStep {
+        self.reload = Some(Duration::ZERO);
+        if !self.asks_for_reload_limit {
+            return UnitStep::Done(Outcome::new(ocf::OK, ExecStatus::Done));
+        }
+
+        self.stage = Stage::ReloadLimit;
+        UnitStep::Call(None, UnitCall::StartTimeout(self.object.clone()))
     }
 
     /// Returns whether the reply to [`UnitCall::Job`] is the job that this action waits for.
@@ -262,7 +317,7 @@ impl UnitAction {
 /// Converts a unit's state to the result of a monitor (`ActiveState` in org.freedesktop.systemd1(5)).
 fn state_outcome(state: &str) -> Outcome {
     match state {
-        "active" | "reloading" | "refreshing" => Outcome::new(ocf::OK, ExecStatus::Done),
+        "active" => Outcome::new(ocf::OK, ExecStatus::Done),
         "activating" | "deactivating" => Outcome::new(ocf::UNKNOWN, ExecStatus::Pending),
         state => Outcome::with_reason(ocf::NOT_RUNNING, ExecStatus::Done, state),
     }

@@ -120,6 +120,8 @@ pub(crate) enum Decision {
     /// Carry out a decision about remote nodes.
     Remote(RemoteDecision),
 
+    /// Tell the local executor that this node's shutdown has begun.
+    TellExecutorOfStop,
     /// Send the shutdown request again, if this controller is to stop and that is due.
     RepeatStopRequest,
     /// Stop this node's resources and then pacemaker, which is not started again.

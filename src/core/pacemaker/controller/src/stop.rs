@@ -92,6 +92,7 @@ impl Stop {
         let text = format!("Initiating controller shutdown sequence | limit={}ms", limit.as_millis());
         context.log(Level::Notice, FUNCTION, text);
         context.start_timer(Timer::Escalation, limit);
+        context.decide(Decision::TellExecutorOfStop);
         match context.state {
             State::Starting if context.settings.is_restarted => {}
             State::Starting => self.leave(context),

@@ -232,6 +232,11 @@ impl Relay {
         }
     }
 
+    /// Returns whether the daemon was asked to exit.
+    pub(crate) fn is_stopping(&self) -> bool {
+        !matches!(self.shutdown, Shutdown::NotWanted)
+    }
+
     pub(crate) fn deadline(&self) -> Option<Duration> {
         if let Shutdown::Requested(deadline) = self.shutdown { Some(deadline) } else { None }
     }

@@ -276,7 +276,8 @@ fn recurring() {
         one.print_events(1);
     }
     one.request_for("lrmd_get_recurring", "m", "", 0);
-    one.exec_with("m", "MONITOR", 20, "", "lrmd_timeout=\"7\" lrmd_rsc_userdata_str=\"b\"", "x=\"2\"");
+    // Only Systole's executor would take over another timeout or other parameters.
+    one.exec_with("m", "MONITOR", 20, "", "lrmd_timeout=\"10000\" lrmd_rsc_userdata_str=\"b\"", "x=\"1\"");
     one.print_events(1);
     one.exec("m", "code0", 30_000);
     one.print_events(1);

@@ -47,6 +47,19 @@ pub(crate) fn probe_activating() {
     act(&mut one, "lazy", "monitor");
 }
 
+/// Monitors a unit that never ends its reload, until the result changes. Prints how long that took.
+pub(crate) fn monitor_reloading() {
+    let mut one = TestClient::sign_on("one");
+    register(&mut one, "stuck", "systemd");
+    one.exec_with("stuck", "start", 0, "", "lrmd_timeout=\"10000\"", "");
+    one.print_events(1);
+
+    let begin = std::time::Instant::now();
+    one.exec_with("stuck", "monitor", 60_000, "lrmd_callopt=\"4\"", TIME, "");
+    one.print_events(2);
+    println!("waited for systemd's limit: {}", begin.elapsed().as_secs() >= 4);
+}
+
 fn register(one: &mut TestClient, name: &str, class: &str) {
     one.register_as(name, class, None, name);
     one.print_events(1);

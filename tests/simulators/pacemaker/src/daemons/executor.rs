@@ -105,7 +105,7 @@ impl Cluster {
             }
             Input::JobRemoved(job) => self.drive_executor(node, |executor, now| executor.job_removed(&job, now)),
             Input::ServiceExit(resource) => {
-                self.drive_executor(node, |executor, now| executor.handle_service_exit(resource, now));
+                self.drive_executor(node, |executor, now| executor.handle_service_exit(resource, false, now));
             }
             Input::Stop => self.drive_executor(node, |executor, now| {
                 executor.relay().into_iter().for_each(|relay| relay.handle_termination(now.monotonic));

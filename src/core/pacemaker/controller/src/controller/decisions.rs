@@ -104,6 +104,7 @@ impl Controller {
 
             Decision::Remote(decision) => self.carry_out_remote(decision),
 
+            Decision::TellExecutorOfStop => self.step(|parts, context| parts.executor.tell_of_stop(context)),
             Decision::RepeatStopRequest => self.step(|parts, context| parts.stop.repeat_stop_request(context)),
             Decision::StopPermanently => self.step(|parts, context| parts.stop.stop_permanently(context)),
             Decision::FinishStop => self.finish_stop(),

@@ -48,6 +48,13 @@ impl Executor {
         self.call_executor(node, Call::List(connecting), command, context);
     }
 
+    /// Tells the local executor that this node's shutdown has begun, so that an exit of a service causes no extra monitor.
+    pub(crate) fn tell_of_stop(&mut self, context: &mut Context) {
+        let node = context.own.name.clone();
+        let poke = Command::poke().with_options(options::STOPPING.cast_unsigned());
+        self.call_executor(&node, Call::Check, poke, context);
+    }
+
     /// Tracks an operation that an executor has announced, with its agent in `resource`, and reports it to the DC.
     pub(super) fn adopt_running(&mut self, announced: Finished, resource: &Registration<'_>, context: &mut Context) {
         let Finished { mut operation, call, execution, .. } = announced;

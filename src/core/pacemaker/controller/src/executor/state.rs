@@ -75,7 +75,7 @@ pub(crate) enum Call {
     Poke(u32),
     /// To learn what an executor runs. Has the number of the pending operation that connects to it, if it is on a remote node.
     List(Option<u32>),
-    /// To have a remote node check the settings of its watchdog, or to tell it about maintenance mode.
+    /// To have a remote node check the settings of its watchdog, or to tell an executor about maintenance mode or a shutdown.
     Check,
 }
 

@@ -162,3 +162,13 @@ fn the_nodes_are_in_the_cib_before_there_is_a_dc() {
     assert_eq!(cluster.state(2), State::Pending);
     assert_eq!(cluster.read("//nodes/node[@id='3']", "uname").as_deref(), Some("n3"));
 }
+
+#[test]
+fn the_executor_learns_of_a_shutdown_without_waiting_for_the_dc() {
+    let mut cluster = Cluster::new().with_nodes(&ALL);
+    assert_eq!(cluster.executors.stopping, [0; 0]);
+
+    cluster.with(2, core_controller::Controller::handle_stop);
+    cluster.run_until_idle();
+    assert_eq!(cluster.executors.stopping, [2]);
+}

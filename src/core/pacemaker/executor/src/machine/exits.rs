@@ -2,11 +2,14 @@
 //!
 //! Only the monitor's timer changes: the agent still judges. A watch begins when an operation has shown that the service runs, and
 //! ends with its one event, with an operation that may end the service on purpose, or with the monitor.
+//!
+//! An exit during the node's shutdown is ignored. The operating system then ends services that the cluster has yet to stop, and a
+//! failed monitor could get the node fenced.
 
 use super::operation::{ExtraRun, Operation, State};
 use super::{Action, Executor, Now, OperationId};
-use core_agents::{ExecStatus, Outcome, ocf};
-use core_cib_model::values::is_true;
+use crate::Relay;
+use core_agents::{ExecStatus, MonitorOnExit, Outcome, ocf};
 use core_types::Level;
 use std::time::Duration;
 
@@ -46,11 +49,11 @@ pub(super) struct ExitWatch {
 impl Operation {
     /// Returns what this operation's setting asks for. A boolean only means something to a unit, so that it can be a default.
     fn watched_service(&self) -> Option<Service> {
-        let setting = self.parameters.get(SETTING)?;
-        if setting.starts_with('/') {
-            return Some(Service::PidFile(setting.clone()));
+        match MonitorOnExit::parse(self.parameters.get(SETTING)?)? {
+            MonitorOnExit::Off => None,
+            MonitorOnExit::Unit => self.unit.clone().map(Service::Unit),
+            MonitorOnExit::PidFile(path) => Some(Service::PidFile(path.to_owned())),
         }
-        self.unit.clone().filter(|_| is_true(setting)).map(Service::Unit)
     }
 
     fn is_harmless(&self) -> bool {
@@ -60,6 +63,10 @@ impl Operation {
 
 fn shows_service(code: i32) -> bool {
     [ocf::OK, ocf::PROMOTED, ocf::DEGRADED, ocf::DEGRADED_PROMOTED].contains(&code)
+}
+
+fn no_effect_text(resource: &str, reason: &str) -> String {
+    format!("monitor-on-exit has no effect on {resource}, which keeps its regular monitors: {reason}")
 }
 
 impl Executor {
@@ -81,6 +88,28 @@ impl Executor {
         requested.any(|operation| !operation.is_harmless())
     }
 
+    /// Returns whether this node's shutdown has begun.
+    fn is_node_stopping(&self) -> bool {
+        self.clients.values().any(|client| client.is_stopping) || self.relay.as_ref().is_some_and(Relay::is_stopping)
+    }
+
+    /// Logs why the setting of a monitor that begins has no effect. Only a unit's class makes `true` apply, and it is known now.
+    pub(super) fn check_exit_setting(&mut self, id: OperationId) {
+        let Some(monitor) = self.operations.get(&id).filter(|own| own.is_monitor() && own.is_recurring()) else {
+            return;
+        };
+        let Some(value) = monitor.parameters.get(SETTING) else { return };
+
+        let (level, reason) = match MonitorOnExit::parse(value) {
+            None => (Level::Warning, format!("'{value}' {}", MonitorOnExit::INVALID)),
+            // This is no mistake if it is the default for all resources.
+            Some(MonitorOnExit::Unit) if monitor.unit.is_none() => (Level::Info, MonitorOnExit::NO_UNIT.to_owned()),
+            Some(_) => return,
+        };
+        let text = no_effect_text(&monitor.resource, &reason);
+        self.log(level, "monitor_on_exit", text);
+    }
+
     /// Returns whether the service may be watched after this result. It is gone after a migration, although its monitor may stay.
     pub(super) fn leaves_service_running(operation: &Operation, outcome: &Outcome) -> bool {
         let is_migration = operation.requested_action().eq_ignore_ascii_case("migrate_to");
@@ -98,7 +127,7 @@ impl Executor {
             }
             return;
         };
-        if !is_running || self.is_changing(resource) {
+        if !is_running || self.is_changing(resource) || self.is_node_stopping() {
             return self.disarm_exit_watch(resource);
         }
 
@@ -119,13 +148,21 @@ impl Executor {
         }
     }
 
-    /// Handles the exit of a resource's service, which has ended its watch.
-    pub fn handle_service_exit(&mut self, resource: &str, now: Now) {
+    /// Handles the exit of a resource's service, which has ended its watch. `is_host_stopping` says whether the operating system
+    /// is shutting down, which it may begin before it stops Pacemaker.
+    pub fn handle_service_exit(&mut self, resource: &str, is_host_stopping: bool, now: Now) {
         let is_changing = self.is_changing(resource);
+        let is_stopping = is_host_stopping || self.is_node_stopping();
         let monitor = self.watching_monitor(resource);
         let Some(watch) = self.exit_watches.get_mut(resource).filter(|watch| watch.is_armed) else { return };
         watch.is_armed = false;
         let Some((monitor, _)) = monitor.filter(|_| !is_changing) else { return };
+
+        if is_stopping {
+            let text = format!("The service of {resource} has exited during the shutdown; not monitoring it now");
+            self.log(Level::Info, "monitor_on_exit", text);
+            return;
+        }
 
         watch.exit = Some(now.monotonic);
         self.log(Level::Info, "monitor_on_exit", format!("The service of {resource} has exited; monitoring it now"));
@@ -137,9 +174,7 @@ impl Executor {
         let Some(watch) = self.exit_watches.get_mut(resource).filter(|watch| watch.is_armed) else { return };
         watch.is_armed = false;
         if !std::mem::replace(&mut watch.has_complained, true) {
-            let text =
-                format!("monitor-on-exit has no effect on {resource}, which keeps its regular monitors: {reason}");
-            self.log(Level::Warning, "monitor_on_exit", text);
+            self.log(Level::Warning, "monitor_on_exit", no_effect_text(resource, reason));
         }
     }
 

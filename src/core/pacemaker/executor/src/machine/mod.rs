@@ -81,7 +81,7 @@ pub enum Action {
 }
 
 /// A connected client.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 struct Client {
     uuid: String,
     pid: u32,
@@ -92,6 +92,8 @@ struct Client {
     name: Option<String>,
     /// Whether it has asked for the operations under way. It then learns of the end of inherited agents, too.
     follows_running: bool,
+    /// Whether it has announced the node's shutdown.
+    is_stopping: bool,
 }
 
 /// A registered resource.
@@ -244,14 +246,13 @@ impl Executor {
     /// Adds a client, and announces it to the clients that have sent a request.
     pub fn connect(&mut self, id: ClientId, identity: ClientIdentity) {
         let ClientIdentity { uuid, pid, privileged } = identity;
-        self.clients.insert(id, Client { uuid, pid, privileged, is_remote: false, name: None, follows_running: false });
+        self.clients.insert(id, Client { uuid, pid, privileged, ..Client::default() });
         self.notify_all(new_client());
     }
 
     /// Does the same for a client on another host, which has proved that it belongs to the cluster.
     pub fn connect_remote(&mut self, id: ClientId, uuid: String) {
-        self.clients
-            .insert(id, Client { uuid, pid: 0, privileged: true, is_remote: true, name: None, follows_running: false });
+        self.clients.insert(id, Client { uuid, privileged: true, is_remote: true, ..Client::default() });
         self.notify_all(new_client());
     }
 

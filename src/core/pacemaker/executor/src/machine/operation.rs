@@ -47,13 +47,14 @@ pub(super) struct FirstAttempt {
     pub(super) queued: Option<Duration>,
 }
 
-/// A recurring monitor's wait for a unit that is starting or stopping.
+/// A recurring monitor's wait for a unit that is starting, stopping or reloading.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Unsettled {
     /// When the monitor fails.
     pub(super) deadline: Duration,
     /// When the monitor's interval ends. Earlier runs are extra ones.
     pub(super) regular_run: Duration,
+    pub(super) is_reload: bool,
 }
 
 /// The times of a monitor's run that follows an exit of its service.
@@ -91,7 +92,7 @@ pub(super) struct Operation {
     pub(super) unit_action: Option<UnitAction>,
     /// A call that has failed because systemd was off the bus.
     pub(super) call_to_repeat: Option<UnitCall>,
-    /// Set while a recurring monitor waits for its unit, which it has found starting or stopping.
+    /// Set while a recurring monitor waits for its unit, which it has found starting, stopping or reloading.
     pub(super) unsettled: Option<Unsettled>,
     /// Path of systemd's job for a start or stop, as long as the job may be open.
     pub(super) job: Option<String>,

@@ -3,6 +3,7 @@
 use super::fence::Device;
 use super::operation::{Operation, State, unsigned_millis};
 use super::{Action, Executor, Now, OperationId, Resource};
+use core_agents::{Agent, Backend};
 use core_ipc::ClientId;
 use core_messages::executor::{self as messages, Operation as Requested, Registration, Request};
 use core_types::{Change, Level};
@@ -56,6 +57,7 @@ impl Executor {
             .name
             .get_or_insert_with(|| request.client_name().map_or_else(|| client.pid.to_string(), str::to_owned));
         let (name, uuid, allowed) = (name.clone(), client.uuid.clone(), client.privileged);
+        client.is_stopping |= allowed && request.options() & messages::options::STOPPING != 0;
         self.last_call = self.last_call.checked_add(1).unwrap_or(1);
         let call = self.last_call;
         let operation = request.operation().unwrap_or_default();
@@ -276,6 +278,7 @@ impl Executor {
         let operation = Operation::new(from, call, request, name, now.monotonic);
         if operation.is_recurring()
             && let Some(id) = self.find_recurring(name, &operation)
+            && !self.remove_if_dormant(id)
         {
             self.merge_recurring(id, operation, now);
             return call;
@@ -310,10 +313,38 @@ impl Executor {
         })
     }
 
-    /// Gives an existing recurring operation the call id and user data of a duplicate request. Its next result is
-    /// reported even if unchanged. If it waits for its next run, it runs immediately.
+    /// Removes a recurring operation that could not run, because a request that is merged into it would never get a result. Returns
+    /// whether it was such a one.
+    fn remove_if_dormant(&mut self, id: OperationId) -> bool {
+        let is_dormant = self.operations.get(&id).is_some_and(|operation| operation.state == State::Dormant);
+        if is_dormant
+            && let Some(dormant) = self.operations.remove(&id)
+            && let Some(resource) = self.resources.get_mut(&dormant.resource)
+        {
+            resource.recurring.retain(|other| *other != id);
+        }
+        is_dormant
+    }
+
+    /// Gives an existing recurring operation the call id, user data, timeout and parameters of a duplicate request. Its next result
+    /// is reported even if unchanged. If it waits for its next run, it runs immediately.
     fn merge_recurring(&mut self, id: OperationId, new: Operation, now: Now) {
         let Some(existing) = self.operations.get_mut(&id) else { return };
+        let Some(resource) = self.resources.get(&existing.resource) else { return };
+        let agent = Agent {
+            resource: &new.resource,
+            class: Some(existing.class.name()),
+            provider: resource.provider.as_deref(),
+            kind: resource.kind.as_deref(),
+        };
+        if existing.invocation.is_some()
+            && let Ok(Backend::Process(_, invocation)) = agent.select_backend(&existing.action, true, &new.parameters)
+        {
+            existing.invocation = Some(invocation);
+        }
+        existing.parameters = new.parameters;
+        existing.timeout = new.timeout;
+
         (existing.last_notified, existing.user_data, existing.call) = (None, new.user_data, new.call);
         let is_waiting = existing.state == State::Waiting;
         let text =

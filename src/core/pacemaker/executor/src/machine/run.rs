@@ -80,6 +80,7 @@ impl Executor {
             Backend::Unit(unit) => (operation.class, operation.unit) = (Class::Systemd, Some(unit)),
             Backend::Service => return,
         }
+        self.check_exit_setting(id);
         self.start_or_block(id, now);
     }
 

@@ -85,7 +85,9 @@ impl Executor {
         let job = operation.job.clone().filter(|_| !is_stop || self.release.has(Change::UnitsEndWithJobs));
 
         let (unit_action, call) = UnitAction::begin(&unit, &action, false);
-        (operation.state, operation.unit_action) = (State::CallingSystemd, Some(unit_action.after_job(job)));
+        let awaits_reload = operation.unsettled.is_some_and(|wait| wait.is_reload);
+        let unit_action = unit_action.after_job(job).with_reload_limit(operation.is_recurring() && !awaits_reload);
+        (operation.state, operation.unit_action) = (State::CallingSystemd, Some(unit_action));
         operation.deadline = now.monotonic + unsigned_millis(operation.timeout) + GRACE;
         let text = format!("Performing asynchronous {action} op on systemd unit {unit} for resource {name}");
         self.log(Level::Debug, "services__execute_systemd", text);

@@ -130,6 +130,8 @@ pub mod options {
     pub const IN_MAINTENANCE: i32 = 1 << 28;
     /// Option of a check of the watchdog, which only Systole's executor knows: sbd must not guard the node.
     pub const UNGUARDED: i32 = 1 << 27;
+    /// Option of a poke, which only Systole's executor knows: the sender is the node's controller, and its shutdown has begun.
+    pub const STOPPING: i32 = 1 << 26;
 }
 
 /// The operation of a request or notification.

@@ -30,6 +30,8 @@ pub(crate) struct Executors {
     pub(crate) runs: Vec<Run>,
     /// The agents of all registrations so far.
     pub(crate) agents: Vec<String>,
+    /// The nodes whose executors were told of a shutdown.
+    pub(crate) stopping: Vec<u32>,
     /// The number of pokes of remote nodes so far, and whether they stay without an answer.
     pub(crate) pokes: usize,
     pub(crate) is_silent: bool,
@@ -73,6 +75,7 @@ impl Cluster {
             }
             Operation::Cancel => self.notify_result(&key, 0, ExecStatus::Cancelled),
             Operation::Check => executors.checks.push(request.watchdog().map(str::to_owned)),
+            Operation::Poke if request.options() & executor::options::STOPPING != 0 => executors.stopping.push(node),
             Operation::Poke if executors.is_silent => return,
             Operation::Poke => executors.pokes += 1,
             _ => {}

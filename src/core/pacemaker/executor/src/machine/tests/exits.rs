@@ -18,7 +18,7 @@ impl Simulation {
     /// Ends the service, and gives the executor no time.
     fn crash(&mut self) {
         if self.watches.remove("r").is_some() {
-            self.executor.handle_service_exit("r", self.now());
+            self.executor.handle_service_exit("r", false, self.now());
             self.run_actions();
         }
         self.advance(0);
@@ -142,4 +142,73 @@ fn a_wrong_pid_file_is_logged_once_and_tried_after_each_monitor() {
         sim.exit("monitor", 0);
     }
     assert_eq!(sim.log.iter().filter(|line| line.ends_with("no such file")).count(), 1);
+}
+
+/// Sends the poke with which a controller announces its shutdown.
+fn announce_stop(sim: &mut Simulation, from: ClientId) {
+    let options = format!("lrmd_callopt='{}'", core_messages::executor::options::STOPPING);
+    assert_eq!(sim.request(from, "lrmd_rsc_poke", &options, ""), Some(0));
+}
+
+#[test]
+fn an_exit_during_the_controller_s_shutdown_waits_for_the_regular_monitor() {
+    let mut sim = watched();
+    announce_stop(&mut sim, ONE);
+    sim.crash();
+    sim.advance(29_999);
+    assert!(sim.running().is_empty());
+
+    sim.advance(1);
+    sim.exit("monitor", 0);
+    assert!(sim.watches.is_empty());
+}
+
+#[test]
+fn a_shutdown_ends_with_its_controller_and_needs_privileges() {
+    let mut sim = watched();
+    sim.connect(OTHER, true);
+    announce_stop(&mut sim, OTHER);
+    sim.executor.disconnect(OTHER, sim.now());
+    sim.connect(OTHER, false);
+    announce_stop(&mut sim, OTHER);
+
+    sim.crash();
+    assert_eq!(sim.running(), ["monitor"]);
+}
+
+#[test]
+fn an_exit_is_ignored_if_the_host_shuts_down_before_pacemaker() {
+    let mut sim = watched();
+    sim.executor.handle_service_exit("r", true, sim.now());
+    sim.advance(29_999);
+    assert!(sim.running().is_empty());
+}
+
+#[test]
+fn an_exit_is_ignored_once_a_remote_node_was_asked_to_stop() {
+    let executor = Executor::for_remote_node(core_types::Release::OLDEST, None);
+    let mut sim = Simulation { executor, ..Simulation::new() };
+    sim.executor.connect_remote(ONE, "controller".to_owned());
+    sim.request(ONE, "register", "lrmd_protocol_version='1.1' lrmd_is_ipc_provider='true'", "");
+    sim.register("r");
+    sim.monitor_with(PID_FILE, 30_000);
+    assert!(sim.watches.contains_key("r"));
+
+    let now = sim.now().monotonic;
+    sim.executor.relay().unwrap().handle_termination(now);
+    sim.crash();
+    assert!(sim.running().is_empty());
+}
+
+#[test]
+fn a_setting_without_effect_is_logged_once() {
+    for (setting, count) in [("run/r.pid", 1), ("ture", 1), ("true", 1), ("false", 0), ("", 0), (PID_FILE, 0)] {
+        let mut sim = Simulation::ready();
+        sim.monitor_with(setting, 30_000);
+        sim.advance(30_000);
+        sim.exit("monitor", 0);
+
+        let lines = sim.log.iter().filter(|line| line.starts_with("monitor-on-exit has no effect on r"));
+        assert_eq!(lines.count(), count, "{setting}");
+    }
 }

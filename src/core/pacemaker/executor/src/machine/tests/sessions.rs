@@ -391,3 +391,39 @@ fn an_agent_cannot_fill_the_log() {
     assert_eq!(lines.len(), 1000);
     assert!(lines[0].chars().count() < 700);
 }
+
+#[test]
+fn a_monitor_that_could_not_run_is_tried_again_when_it_is_requested_again() {
+    let mut sim = Simulation::ready();
+    sim.request(
+        ONE,
+        "lrmd_rsc_register",
+        "",
+        "lrmd_rsc_id='m' lrmd_class='ocf' lrmd_provider='p' lrmd_type='Missing'/>",
+    );
+    sim.exec("m", "monitor", 1000, "");
+    sim.notices(ONE);
+
+    let call = sim.exec("m", "monitor", 1000, "");
+    assert_eq!(sim.notices(ONE), [format!("reply {call}"), format!("monitor {call} 5 7")]);
+    assert_eq!(sim.executor.operations.len(), 1);
+}
+
+#[test]
+fn a_monitor_that_is_requested_again_gets_the_new_parameters_and_timeout() {
+    let mut sim = Simulation::ready();
+    let monitor = |port: u32, timeout: u32| {
+        format!(
+            "lrmd_rsc_id='r' lrmd_rsc_action='monitor' lrmd_rsc_interval='60000' lrmd_timeout='{timeout}'>\
+             <attributes port='{port}'/></lrmd_rsc>"
+        )
+    };
+    sim.request(ONE, "lrmd_rsc_exec", "", &monitor(80, 1000));
+    sim.exit("monitor", 0);
+    sim.request(ONE, "lrmd_rsc_exec", "", &monitor(443, 5000));
+    sim.advance(4999);
+
+    let process = sim.processes.values().next().unwrap();
+    assert!(process.invocation.environment.iter().any(|(name, value)| name == "OCF_RESKEY_port" && value == "443"));
+    assert_eq!(process.killed, None);
+}

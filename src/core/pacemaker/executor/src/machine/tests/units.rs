@@ -347,6 +347,17 @@ fn a_paused_systemd_gets_each_call_once() {
 /// Runs a monitor with a timeout of 10 s for some seconds, on a unit whose `state` depends on the second. Returns each change of
 /// the result with its second.
 fn watch_unit(release: &str, interval: u32, seconds: u32, state: impl Fn(u32) -> &'static str) -> Vec<String> {
+    watch_unit_with_limit(release, interval, seconds, &UnitAnswer::Time(Duration::from_secs(90)), state)
+}
+
+/// Does the same as [`watch_unit`]. `limit` is systemd's answer about the unit's start timeout.
+fn watch_unit_with_limit(
+    release: &str,
+    interval: u32,
+    seconds: u32,
+    limit: &UnitAnswer,
+    state: impl Fn(u32) -> &'static str,
+) -> Vec<String> {
     let mut sim = simulation_of(release, "systemd");
     sim.exec("u", "monitor", interval, "lrmd_timeout='10000'");
     sim.received.clear();
@@ -355,6 +366,9 @@ fn watch_unit(release: &str, interval: u32, seconds: u32, state: impl Fn(u32) ->
     for second in 0..seconds {
         if !sim.unit_questions.is_empty() {
             answer_state(&mut sim, state(second));
+        }
+        if !sim.unit_questions.is_empty() {
+            assert_eq!(answer(&mut sim, limit.clone()), (None, UnitCall::StartTimeout("/u".to_owned())));
         }
         results.extend(sim.notices(ONE).into_iter().map(|notice| (second, notice.replace("monitor 3 ", ""))));
         sim.advance(1000);
@@ -380,6 +394,33 @@ fn brief_restarts_and_long_reloads_fail_no_monitor() {
     let restart = |second| ["deactivating", "inactive", "activating", "active"][(second as usize % 63).min(3)];
     assert_eq!(watch_unit("2.1.5", 60_000, 70, restart), ["0s: 193 -1", "3s: 0 0", "63s: 193 -1", "66s: 0 0"]);
     assert_eq!(watch_unit("2.1.5", 2000, 70, |_| "reloading"), ["0s: 0 0"]);
+}
+
+#[test]
+fn a_reload_that_outlasts_systemd_s_limit_fails_once_after_the_monitor_s_timeout() {
+    let unknown = UnitAnswer::Refused("org.freedesktop.DBus.Error.UnknownInterface".to_owned(), String::new());
+    for interval in [2000, 60_000] {
+        assert_eq!(watch_unit("2.1.5", interval, 300, |_| "reloading"), ["0s: 0 0", "100s: 1 2"]);
+        for limit in [&UnitAnswer::Nothing, &unknown] {
+            let results = watch_unit_with_limit("2.1.5", interval, 300, limit, |_| "reloading");
+            assert_eq!(results, ["0s: 0 0", "10s: 1 2"]);
+        }
+    }
+}
+
+#[test]
+fn separate_reloads_and_a_reload_after_a_restart_fail_no_monitor() {
+    let each_run = |second| if second % 62 < 2 { "reloading" } else { "active" };
+    assert_eq!(watch_unit_with_limit("2.1.5", 60_000, 300, &UnitAnswer::Nothing, each_run), ["0s: 0 0"]);
+
+    let after_restart = |second| if second < 8 { "activating" } else { "reloading" };
+    assert_eq!(watch_unit("2.1.5", 2000, 70, after_restart), ["0s: 193 -1", "8s: 0 0"]);
+}
+
+#[test]
+fn a_unit_that_dies_of_its_reload_is_reported_at_once() {
+    let crash = |second| if second < 3 { "reloading" } else { "failed" };
+    assert_eq!(watch_unit("2.1.5", 60_000, 70, crash), ["0s: 0 0", "3s: 7 0"]);
 }
 
 #[test]
