@@ -4,7 +4,8 @@ use crate::{cib, input::Origin};
 use core_admin::slips;
 use core_cib::schema::Message;
 use core_cib_model::options::{self, Daemon, Description};
-use core_scheduler::{Constraints, Settings, errors_and_warnings, schedule};
+use core_scheduler::{Constraints, Settings, errors_and_warnings, ignored_settings, schedule};
+use core_status::{Input, Status};
 use core_types::{Level, LogLine, Release};
 use core_xml::Document;
 
@@ -36,7 +37,7 @@ pub fn problems_in(
 }
 
 /// Returns a warning for each value that Pacemaker accepts, but probably not as it was meant. Each starts with its place in
-/// the origin, if that is known.
+/// the origin, if that is known. Warnings about Systole's own settings that have no effect follow.
 pub fn slips_in(cib: &Document, origin: &Origin, release: Release) -> Vec<String> {
     let options = options::of(Daemon::Controller, release).chain(options::of(Daemon::Scheduler, release));
     let options = options.flat_map(|option| Description::of(option).spellings(release));
@@ -51,5 +52,7 @@ pub fn slips_in(cib: &Document, origin: &Origin, release: Release) -> Vec<String
         let place = slips::line_of(&text, &slip.id).map(|line| origin.place(line) + ": ");
         warnings.push(format!("{}{slip}", place.unwrap_or_default()));
     }
+
+    warnings.extend(ignored_settings(&Status::read(Input::new(cib.clone(), sys_cib::now(), release))));
     warnings
 }

@@ -173,6 +173,11 @@ pub(crate) fn remarks(status: &Status) -> Vec<Remark> {
     }
     audit_constraints(status, &mut audit);
     audit_fencing_levels(status, &mut audit);
+    for text in crate::ignored_settings(status) {
+        // Upstream accepts such a configuration, so it stays valid.
+        let line = LogLine::new(Level::Warning, "unpack_config", text);
+        audit.remarks.push(Remark { line, once: None, is_harmless: true });
+    }
     for violation in &limits::violations(&status.input.cib) {
         audit.add(describe_violation(violation), None);
     }

@@ -28,6 +28,7 @@ mod explain;
 mod graph;
 mod link;
 mod log;
+mod own_settings;
 mod plan;
 mod simulate;
 mod summary;
@@ -38,6 +39,7 @@ pub use explain::{
     Advice, Ban, Bond, Breakdown, ChangeKind, Chapter, Contribution, ExplainedAction, ExplainedResource,
     ExplainedScore, Ground, Happening, Motive, NodeState, Obstacle, ProposedChange, Readings, Story, Tense, enumerate,
 };
+pub use own_settings::ignored_settings;
 pub use plan::{Plan, Settings, first_transition, schedule};
 pub use simulate::{Events, NodeEvent, Simulation, Step, TicketEvent, UnknownNode, inject};
 pub use summary::PlannedFencing;

@@ -47,7 +47,10 @@ impl Environment {
     /// Reads the process's environment. Some options apply only to daemons that they name.
     #[must_use]
     pub fn read(daemon: &str) -> Environment {
-        Environment::from_options(daemon, &option)
+        let mut environment = Environment::from_options(daemon, &option);
+        let names = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok());
+        environment.unknown.extend(names.filter_map(|name| misspelt_variable(&name)));
+        environment
     }
 
     /// Builds a daemon's settings, with defaults for unset options. `variable` returns an option's value by its name
@@ -81,6 +84,12 @@ impl Environment {
             unknown,
         }
     }
+}
+
+/// Returns a warning if the name of a variable resembles the only one of Systole's own that administrators set.
+fn misspelt_variable(name: &str) -> Option<String> {
+    let own = core_spelling::intended(name, &[crate::RELEASE_VARIABLE])?;
+    Some(format!("Ignoring the variable {name}: did you mean {own}?"))
 }
 
 /// Returns a warning for each setting that has no effect.
@@ -174,6 +183,12 @@ mod tests {
         let queue = with(&[("ipc_type", "sysv")]);
         assert_eq!(queue.transport, TransportType::Shm);
         assert_eq!(queue.unknown.len(), 1);
+    }
+
+    #[test]
+    fn a_misspelt_name_of_the_release_s_variable_causes_a_warning() {
+        let names = ["SYSTOLE_PACEMAKER_RELASE", "SYSTOLE_PACEMAKER_RELEASE", STOPPING_VARIABLE];
+        assert_eq!(names.map(|name| misspelt_variable(name).is_some()), [true, false, false]);
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Writes an action of the graph.
 
 use crate::{ActionFlags, ActionId, Draft, Key, action::connection_host};
+use core_agents::MonitorOnExit;
 use core_cib_model::status::names;
 use core_messages::controller::task::MAINTENANCE;
 use core_messages::departure::Departure;
@@ -8,9 +9,6 @@ use core_status::{NodeIndex, RscFlags, RscId, Status, Task, operation_key};
 use core_types::Change;
 use core_xml::{Document, Element};
 use std::ops::Range;
-
-/// The meta-attribute that names a service whose exit makes the executor run a monitor.
-const MONITOR_ON_EXIT: &str = "monitor-on-exit";
 
 /// The parameters and meta-attributes for an action's agent or the controller.
 struct Attributes {
@@ -257,8 +255,8 @@ fn attributes_of(draft: &Draft, id: ActionId, shown_node: Option<NodeIndex>) -> 
     settings.meta.iter().for_each(|(name, value)| attributes.add_meta(name, value));
     action.meta.iter().for_each(|(name, value)| attributes.add_meta(name, value));
     // Upstream passes on an operation's meta-attributes, but not a resource's.
-    if let Some(service) = draft.status.resources.meta(rsc, MONITOR_ON_EXIT).filter(|_| interval > 0) {
-        attributes.add_meta(MONITOR_ON_EXIT, service);
+    if let Some(service) = draft.status.resources.meta(rsc, MonitorOnExit::NAME).filter(|_| interval > 0) {
+        attributes.add_meta(MonitorOnExit::NAME, service);
     }
     let parents = std::iter::successors(Some(rsc), |rsc| draft.status[*rsc].parent);
     parents.for_each(|rsc| add_resource_meta(draft, &mut attributes, rsc));
