@@ -57,6 +57,8 @@ impl Run {
         in_flight: &mut InFlight,
         context: &mut Context,
     ) {
+        super::watches::log_late_setting(notification, &found, context);
+
         let is_copy = is_replacement(notification);
         let is_new = |entry| !is_copy && Origin::of(notification, entry) == Origin::Executor;
         let results = found.iter().flat_map(Found::results).filter(|(entry, _)| is_new(*entry));

@@ -4,5 +4,6 @@ mod actions;
 mod events;
 mod order;
 mod run;
+mod watches;
 
 pub(crate) use run::{Loss, Run};

@@ -288,3 +288,19 @@ fn after_a_replaced_status_members_stay_joined_until_the_transition_ends() {
     assert_eq!(cluster.state(1), State::Planning);
     assert!(cluster.read("//lrm_resource[@id='db']", "id").is_some());
 }
+
+#[test]
+fn the_log_says_that_monitor_on_exit_needs_a_refresh() {
+    let mut cluster = Cluster::new().with_nodes(&ALL);
+    let set = |id: &str| {
+        format!(
+            "<meta_attributes id='{id}'><nvpair id='{id}-x' name='monitor-on-exit' value='true'/></meta_attributes>"
+        )
+    };
+    cluster
+        .configure("resources", &format!("<primitive id='unit' class='systemd' type='web'>{}</primitive>", set("own")));
+    assert!(!cluster.has_logged("A change of monitor-on-exit"));
+
+    cluster.configure("configuration", &format!("<rsc_defaults>{}</rsc_defaults>", set("defaults")));
+    assert!(cluster.has_logged("A change of monitor-on-exit"));
+}
