@@ -13,11 +13,7 @@ chmod 755 /run/agents/fence_interpreter
 mkdir /run/agents/fence_folder
 ln -s fence_test /run/agents/fence_link
 ln -s nowhere /run/agents/fence_dangling
-grep -q ' /usr/sbin tmpfs ' /proc/mounts || exec mount -t overlay overlay -o lowerdir=/run/agents:/usr/sbin /usr/sbin
+[ -d /var/lib/systole/sandbox ] || exec mount -t overlay overlay -o lowerdir=/run/agents:/usr/sbin /usr/sbin
 
-# A sandbox's /usr/sbin consists of mounts, which an overlay would hide.
-mkdir /run/sbin
-mount --rbind /usr/sbin /run/sbin
-mount -t tmpfs -o mode=755 tmpfs /usr/sbin
-ln -s /run/sbin/* /usr/sbin
+# A sandbox's node has its own /usr/sbin.
 cp -a --remove-destination /run/agents/. /usr/sbin

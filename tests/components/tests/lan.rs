@@ -1,7 +1,8 @@
 //! Tests of virtual hosts and their networks: cuts, network faults and power loss.
 
 use core_types::MILLIS;
-use std::{path::PathBuf, time::Duration};
+use nix::sched::{CloneFlags, unshare};
+use std::{fs, path::PathBuf, process::Command, time::Duration};
 use testkit::{
     lan::{self, Disk, Lan},
     network_conditions::NetworkConditions,
@@ -101,4 +102,27 @@ fn hosts_without_power_keep_disk_and_addresses() {
     assert_eq!(arriving(&lan, 1, 0, 0).len(), 20);
     lan.power_on(0, Disk::Wiped).unwrap();
     assert!(!there(&lan, "/etc/corosync/kept"));
+}
+
+#[test]
+fn host_releases_what_the_machine_unmounts() {
+    if should_skip() {
+        return;
+    }
+    let directory = tempfile::tempdir().unwrap();
+    let run = |script: &str| {
+        let status = Command::new("sh").args(["-ec", script]).arg(directory.path()).status().unwrap();
+        assert!(status.success(), "{script}");
+    };
+
+    // This thread's mounts stand for the machine's. As with systemd, they are shared.
+    unshare(CloneFlags::CLONE_NEWNS).unwrap();
+    run("mount --make-rprivate /; mount --make-rshared /; mount -t tmpfs cluster-disk $0");
+    let lan = start_lan("unmount", 1, 1);
+    let mounts = format!("/proc/{}/mountinfo", lan.host(0).unwrap().pid());
+    let has_disk = || fs::read_to_string(&mounts).unwrap().contains("cluster-disk");
+    assert!(has_disk());
+
+    run("umount $0");
+    assert!(!has_disk());
 }

@@ -86,7 +86,7 @@ fn load(path: &Path) -> Result<String> {
 /// Starts the server in its own session, so that the terminal's signals reach only the console.
 fn spawn_server(name: &str, stage: &Path) -> Result<Child> {
     let mut command = Command::new("setsid");
-    command.args(["unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]);
+    command.args(server::WITHOUT_MACHINE_RIGHTS).args(["unshare", "--pid", "--fork", "--kill-child"]);
     command.arg(layout::program()?).args(["playground-server", name]).arg(stage);
     command.env_clear().envs(sandbox::nodes::ENVIRONMENT).current_dir("/");
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().map_err(|error| format!("setsid: {error}"))

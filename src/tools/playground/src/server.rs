@@ -8,8 +8,12 @@ use super::{
     setup::{NETWORK, Setup},
 };
 use core_types::paths::PACEMAKER_FEATURES;
-use nix::sys::socket::{getsockopt, sockopt::PeerCredentials};
+use nix::{
+    sched::{CloneFlags, unshare},
+    sys::socket::{getsockopt, sockopt::PeerCredentials},
+};
 use sandbox::{
+    mounts::MountWatch,
     nodes::{Nodes, Plan},
     orders,
 };
@@ -24,6 +28,7 @@ use std::{
     thread,
     time::Duration,
 };
+use sys_namespaces::mount;
 use virtual_hosts::cluster::power::install_script;
 use xtask::{Result, layout, run};
 
@@ -39,6 +44,13 @@ const SCRIPTS: [(&str, &str); 3] = [
     ("alert", include_str!("files/alert")),
     ("boot.local", include_str!("files/boot.local")),
 ];
+
+/// The words before a command that take from it the capabilities which no namespace confines.
+pub(super) const WITHOUT_MACHINE_RIGHTS: [&str; 3] =
+    ["setpriv", "--inh-caps=-all", "--bounding-set=-mknod,-sys_module,-sys_pacct,-sys_rawio,-sys_time,-syslog"];
+
+/// The directories of this machine that the nodes have, copy-on-write.
+const SYSTEM: [&str; 7] = ["bin", "etc", "lib", "lib64", "sbin", "usr", "var"];
 
 /// The port of the first node's page. The others follow it.
 const FIRST_PORT: u16 = 9671;
@@ -70,6 +82,13 @@ pub fn serve(name: &str, stage: &Path) -> Result<()> {
     let line = io::stdin().lines().next().and_then(io::Result::ok).unwrap_or_default();
     let cib: Option<String> = serde_json::from_str(&line).map_err(|error| format!("the console's input: {error}"))?;
     let setup = cib.map_or_else(|| Ok(Setup::example()), |cib| rehearsal::plan(&cib))?;
+
+    // A process with threads could not enter the namespace.
+    let watch = leave_machine().map_err(|error| format!("can't create a mount namespace: {error}"))?;
+    thread::spawn(move || {
+        eprintln!("\n{}, so the playground has ended", watch.await_loss());
+        process::exit(1);
+    });
     thread::spawn(|| {
         let _ignored = io::copy(&mut io::stdin(), &mut io::sink()); // an error also means that the console is gone
         process::exit(0);
@@ -81,7 +100,8 @@ pub fn serve(name: &str, stage: &Path) -> Result<()> {
         .args(["-ec", include_str!("files/sandbox.sh"), "sh"])
         .arg(stage)
         .arg(layout::root())
-        .arg(PACEMAKER_FEATURES);
+        .arg(PACEMAKER_FEATURES)
+        .args(SYSTEM);
     run::output(&mut sandbox).map_err(|reason| format!("can't create the nodes' file system: {reason}"))?;
     let nodes = &start_nodes(setup)?;
     println!("{READY}");
@@ -95,12 +115,26 @@ pub fn serve(name: &str, stage: &Path) -> Result<()> {
     Ok(())
 }
 
+/// Gives this process its own mounts. Returns the watch on the file systems that the nodes will hold.
+fn leave_machine() -> io::Result<MountWatch> {
+    let mut watch = MountWatch::open()?;
+    for directory in SYSTEM {
+        watch.hold(&Path::new("/").join(directory));
+    }
+
+    unshare(CloneFlags::CLONE_NEWNS)?;
+    mount::follow_host()?;
+    mount::create("proc", Path::new("/proc"), "")?;
+    Ok(watch)
+}
+
 /// Boots all hosts, and waits until every node has joined the cluster.
 fn start_nodes(setup: Setup) -> Result<Nodes> {
     let home = Path::new(HOME);
     let mut nodes = Nodes::create(Plan {
         home,
         disks: home.join("disks"),
+        roots: vec!["/".into(); setup.nodes.len() + 1],
         names: setup.nodes.iter().map(|node| node.name.clone()).collect(),
         network: NETWORK,
         corosync_conf: setup.corosync_conf(),
@@ -139,7 +173,9 @@ fn execute(nodes: &Nodes, words: &[&str]) -> Result<String> {
     let ["entrance", host] = words else { return orders::execute(nodes, words) };
 
     // These words, put before a command, run it on the host.
-    let command = nodes.command(nodes.find_host(host)?, "env")?;
+    let [setpriv, options @ ..] = WITHOUT_MACHINE_RIGHTS;
+    let mut command = nodes.command(nodes.find_host(host)?, setpriv)?;
+    command.args(options).arg("env");
     let words = std::iter::once(command.get_program()).chain(command.get_args());
     Ok(words.map(|word| word.to_string_lossy()).collect::<Vec<_>>().join(" ") + " --chdir=/root")
 }

@@ -1,32 +1,86 @@
-//! Turns the server's view of this machine's files into that of a cluster node. The user's own files stay where they are.
+//! Decides what the hosts of a sandbox have of this machine's files, and builds a [`View`] for each.
 //!
-//! The daemons have fixed paths, so the installation appears below `/usr`. The files of a real cluster are covered by empty
-//! directories in memory. A user may not add to a system directory, so [`FileSystem`] rebuilds one from bind mounts. An overlay
-//! would be shorter, but the kernel refuses it to users where the directory has other mounts below it, as in any container.
+//! - They can change the machine only in the shared paths. All other changes stay in a host's view, which survives its power loss.
+//! - They see only the file systems that they need, because a view keeps those mounted (see [`crate::mounts`]).
+//! - The daemons have fixed paths, so the installation appears below `/usr`, and the files of a real cluster are covered.
 
-use core_types::paths::{DAEMON_PROGRAMS, OCF_AGENTS, PACEMAKER_FEATURES};
+use crate::{
+    Result,
+    mounts::{MountTable, MountWatch},
+    protocol::Job,
+    view::{Selection, View, attach},
+};
+use core_types::paths::{DAEMON_PROGRAMS, OCF_AGENTS, PACEMAKER_FEATURES, SCHEMAS};
+use nix::sys::stat::{Mode, umask};
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
+    env,
     ffi::OsStr,
-    fs::{self, File},
+    fs::{self, File, Permissions},
     io,
-    os::{fd::AsRawFd, unix::fs::symlink},
+    os::unix::fs::{PermissionsExt, symlink},
     path::{Path, PathBuf},
 };
 use sys_namespaces::mount;
-use virtual_hosts::lan::DISK;
+use virtual_hosts::lan::{DISK, VOLATILE};
 
-/// The directory of the scripts, the socket and the nodes' disks.
+/// The directory of the scripts, the socket and the nodes' disks. All hosts have the same one.
 pub(crate) const HOME: &str = "/var/lib/systole/sandbox";
+pub(crate) const DISKS: &str = "/var/lib/systole/sandbox/disks";
+const STATE: &str = "/var/lib/systole";
+
+/// Where the views are built. Every machine has this directory, and no view shows it.
+const STORE: &str = "/sys";
+/// Limits what all hosts together can write to their views, as a share of the machine's memory.
+const STORE_OPTIONS: &str = "size=25%,mode=755";
+/// Where the server has the hosts' root directories.
+const ROOTS: &str = "/run/roots";
 
 /// The provider of the user's agents.
 const PROVIDER: &str = "sandbox";
 
-/// Where other cluster software keeps its state. Root's sandbox could change it there.
-const OTHER_STATE: [&str; 4] = ["/var/lib/cluster-status", "/var/lib/heartbeat", "/var/lib/pcsd", "/var/log/pcsd"];
+/// The directories that each host gets from the kernel, or empty.
+const KERNEL: [&str; 4] = ["/dev", "/proc", "/run", "/sys"];
 
-/// All that the nodes have of `/dev`. They get no disks, no watchdog and no syslog.
-const DEVICES: [&str; 10] = ["fd", "full", "null", "random", "stderr", "stdin", "stdout", "tty", "urandom", "zero"];
+/// The state of other cluster software, and of container engines, whose many mounts would each need to be rebuilt.
+const OTHER_STATE: [&str; 8] = [
+    "/var/lib/cluster-status",
+    "/var/lib/containerd",
+    "/var/lib/containers",
+    "/var/lib/docker",
+    "/var/lib/heartbeat",
+    "/var/lib/kubelet",
+    "/var/lib/pcsd",
+    "/var/log/pcsd",
+];
+
+/// The directories whose file systems belong to the operating system.
+const SYSTEM: [&str; 12] = [
+    "/",
+    "/etc",
+    "/nix",
+    "/opt",
+    "/usr",
+    "/usr/local",
+    "/usr/share",
+    SCHEMAS,
+    "/var",
+    "/var/lib",
+    "/var/log",
+    "/var/tmp",
+];
+/// The same, also for all mounts below them. Elsewhere, those may be a real cluster's, such as `/usr/sap` or `/var/lib/mysql`.
+const PROGRAMS: [&str; 5] = ["/usr/bin", "/usr/lib", "/usr/lib64", "/usr/libexec", "/usr/sbin"];
+
+/// All devices that the nodes have. They get no disks, no watchdog and no syslog.
+const DEVICES: [&str; 6] = ["/dev/full", "/dev/null", "/dev/random", "/dev/tty", "/dev/urandom", "/dev/zero"];
+const DEVICE_LINKS: [(&str, &str); 5] = [
+    ("/dev/fd", "/proc/self/fd"),
+    ("/dev/ptmx", "pts/ptmx"),
+    ("/dev/stderr", "fd/2"),
+    ("/dev/stdin", "fd/0"),
+    ("/dev/stdout", "fd/1"),
+];
 
 /// The directories that packages create on a node.
 const SKELETON: [&str; 5] = [
@@ -37,154 +91,269 @@ const SKELETON: [&str; 5] = [
     core_types::paths::SCHEDULER_INPUTS,
 ];
 
-/// The server's mounts.
+/// What each host gets. Call [`plan`](Self::plan), [`install`](Self::install) and [`enter`](Self::enter). The machine's paths in it
+/// have no symbolic links.
 #[derive(Debug, Default)]
 pub(crate) struct FileSystem {
-    /// The directories that are in memory, so that entries can be added.
-    own: BTreeSet<PathBuf>,
+    /// The paths that the hosts can change on the machine. None is below another.
+    shared: Vec<PathBuf>,
+    /// The paths whose file systems the hosts see.
+    needed: Vec<PathBuf>,
+    /// The directories in which the command expects to create files.
+    writable: Vec<PathBuf>,
+    /// The machine's directory for the nodes' disks.
+    logs: Option<PathBuf>,
+    /// The symbolic links that the hosts get, with their targets.
+    links: BTreeMap<PathBuf, PathBuf>,
+    /// The directory of Pacemaker's daemons, if they are not the system's.
+    daemons: Option<PathBuf>,
 }
 
 impl FileSystem {
-    /// Hides what belongs to a real cluster, and makes root the cluster's user. The process must have its own mount namespace.
-    pub(crate) fn create() -> io::Result<FileSystem> {
-        let mut files = FileSystem::default();
-        mount::create("proc", Path::new("/proc"), "")?;
-
-        rebuild(Path::new("/dev"), |name| DEVICES.iter().any(|device| name == *device))?;
-        fs::create_dir("/dev/shm")?;
-        fs::create_dir("/dev/pts")?;
-        mount::create("devpts", Path::new("/dev/pts"), "newinstance,ptmxmode=666")?;
-        symlink("pts/ptmx", "/dev/ptmx")?;
-
-        let features = fs::read(PACEMAKER_FEATURES).ok();
-        let existing = OTHER_STATE.into_iter().filter(|path| Path::new(path).is_dir());
-        for directory in DISK.into_iter().chain(["/run", "/var/lib/systole"]).chain(existing) {
-            files.cover(Path::new(directory))?;
+    /// Chooses the paths for a command. Fails if one of `shares` cannot be shared.
+    pub(crate) fn plan(job: &Job, shares: &[PathBuf], logs: Option<PathBuf>) -> Result<FileSystem> {
+        let mut shared = BTreeSet::from([resolve("/tmp")]);
+        for path in shares {
+            let describe = |cause| format!("can't share {}: {cause}", path.display());
+            let path = path.canonicalize().map_err(|error| describe(error.to_string()))?;
+            if let Some(own) = find_conflict(&path) {
+                return Err(describe(format!("each node needs its own {}; name another path", own.display())));
+            }
+            shared.insert(path);
         }
-        SKELETON.into_iter().chain([HOME]).try_for_each(fs::create_dir_all)?;
-        if let Some(features) = features {
-            fs::write(PACEMAKER_FEATURES, features)?;
+
+        // Nobody asks for the machine's devices or sockets just by being in their directory.
+        let directory = PathBuf::from(&job.directory);
+        let is_harmless = |path: &&PathBuf| find_conflict(path).is_none() && !is_below(path, KERNEL);
+        shared.extend([&directory].into_iter().chain(&logs).filter(is_harmless).cloned());
+        if !is_below(&directory, &shared) {
+            eprintln!(
+                "systole-sandbox: {} is a system directory, so changes in it will not be kept",
+                directory.display()
+            );
+        }
+
+        // A mount on top of another would keep the machine from unmounting that one.
+        let mut shared = Vec::from_iter(shared);
+        shared.dedup_by(|path, parent| path.starts_with(parent));
+
+        // The home of a service's account, such as /var/lib/postgresql, may be a real cluster's file system.
+        let home = find_variable(job, "HOME").filter(|home| is_below(Path::new(home), ["/home", "/root"]));
+        let mut writable: Vec<PathBuf> = home.into_iter().chain(find_variable(job, "TMPDIR")).map(resolve).collect();
+        writable.retain(|path| path.is_absolute() && path.is_dir() && !is_below(path, KERNEL));
+
+        let mut needed = find_named_files(job);
+        needed.extend(writable.iter().cloned().chain([directory]));
+        Ok(FileSystem { shared, needed, writable, logs, ..FileSystem::default() })
+    }
+
+    /// Makes this program and those below its prefix appear below `/usr`, and installs OCF agents under their file names. The
+    /// programs that the prefix lacks stay the system's.
+    pub(crate) fn install(&mut self, program: &Path, prefix: &Path, agents: &[PathBuf]) -> io::Result<()> {
+        let sbin = resolve("/usr/sbin");
+        if prefix != Path::new("/usr") {
+            for entry in fs::read_dir(prefix.join("sbin")).into_iter().flatten() {
+                let entry = entry?;
+                self.link(sbin.join(entry.file_name()), &entry.path());
+            }
+
+            let daemons = ["lib/pacemaker", "libexec/pacemaker"].map(|directory| resolve(prefix.join(directory)));
+            self.daemons = daemons.into_iter().find(|directory| directory.join("pacemaker-based").exists());
+            self.needed.extend(self.daemons.clone());
+        }
+
+        let provider = resolve(Path::new(OCF_AGENTS).join(PROVIDER));
+        for agent in agents {
+            self.link(provider.join(agent.file_name().unwrap_or_default()), agent);
+        }
+        self.link(sbin.join("systole-sandbox"), program);
+        self.links.insert(sbin.join("fence_sandbox"), Path::new(HOME).join("fence"));
+        Ok(())
+    }
+
+    /// Makes a file of the machine appear at another path, in place of what is there.
+    fn link(&mut self, path: PathBuf, file: &Path) {
+        let file = resolve(file);
+        self.needed.push(file.clone());
+        if file != path {
+            self.links.insert(path, file);
+        }
+    }
+
+    /// Builds a view for each host and one for this process, which must have its own mount namespace. Makes that one the root, and
+    /// releases all other mounts. Returns the hosts' root directories.
+    pub(crate) fn enter(&self, hosts: usize, watch: &mut MountWatch) -> io::Result<Vec<PathBuf>> {
+        let users_mask = umask(Mode::from_bits_truncate(0o022));
+        let selection = self.select(watch.table());
+        let store = Path::new(STORE);
+        mount::follow_host()?;
+        mount::create("tmpfs", store, STORE_OPTIONS)?;
+        let home = self.create_home()?;
+
+        let server = self.build(&selection, store.join("server"), &home, watch)?;
+        let roots: Vec<PathBuf> = (0..hosts).map(|host| Path::new(ROOTS).join(host.to_string())).collect();
+        for (host, root) in roots.iter().enumerate() {
+            let view = self.build(&selection, store.join(host.to_string()), &home, watch)?;
+            attach(&view.locate("/"), &server.locate(root))?;
+        }
+
+        // The kernel only lets the hosts mount these two if their namespace has them already.
+        let root = server.locate("/");
+        mount::create("proc", &server.locate("/proc"), "")?;
+        mount::create_read_only("sysfs", &server.locate("/sys"))?;
+        mount::bind(&root, &root)?;
+        mount::enter_root(&root)?;
+
+        umask(users_mask);
+        Ok(roots)
+    }
+
+    fn select(&self, table: &MountTable) -> Selection {
+        let mut needed = self.needed.clone();
+        needed.extend(SYSTEM.into_iter().chain(PROGRAMS).map(resolve));
+        for directory in PROGRAMS {
+            needed.extend(table.list_below(Path::new(directory)).map(|mount| mount.place.clone()));
+        }
+
+        let own = list_own_directories().into_iter().chain(KERNEL).map(resolve);
+        Selection::new(table.clone(), needed, own.chain(self.shared.iter().cloned()).collect())
+    }
+
+    /// Creates what becomes [`HOME`], and returns its present path.
+    fn create_home(&self) -> io::Result<PathBuf> {
+        let home = Path::new(STORE).join("home");
+        fs::create_dir(&home)?;
+        if let Some(logs) = &self.logs {
+            attach(logs, &home.join("disks"))?;
+        }
+
+        // The boot script mounts these.
+        for (number, path) in self.shared.iter().filter(|path| is_below(path, VOLATILE)).enumerate() {
+            attach(path, &home.join(format!("shared/{number}")))?;
+            symlink(path, home.join(format!("shared/{number}.place")))?;
+        }
+        Ok(home)
+    }
+
+    fn build<'a>(
+        &self,
+        selection: &'a Selection,
+        store: PathBuf,
+        home: &Path,
+        watch: &mut MountWatch,
+    ) -> io::Result<View<'a>> {
+        let mut view = View::create(selection, store)?;
+        self.add_files(&view)?;
+        view.show_machine(watch)?;
+        add_devices(&view)?;
+
+        for directory in SKELETON.into_iter().chain([STATE]) {
+            fs::create_dir_all(view.locate_own(directory))?;
+        }
+        if let Ok(features) = fs::read(PACEMAKER_FEATURES) {
+            fs::write(view.locate_own(PACEMAKER_FEATURES), features)?;
+        }
+        attach(home, &view.locate_own(HOME))?;
+        for directory in list_own_directories() {
+            view.cover(&resolve(directory), Path::new(directory))?;
+        }
+
+        for path in self.shared.iter().filter(|path| !is_below(path, VOLATILE)) {
+            attach(path, &view.locate(path))?;
+        }
+        if let Some(daemons) = &self.daemons {
+            mount::bind(&view.locate(daemons), &view.locate(resolve(DAEMON_PROGRAMS[0])))?;
+        }
+        Ok(view)
+    }
+
+    /// Adds the files that replace the machine's, and the directories that a user's overlay could not create later.
+    fn add_files(&self, view: &View<'_>) -> io::Result<()> {
+        let daemons = self.daemons.as_ref().map(|_| DAEMON_PROGRAMS[0]);
+        let fixed = list_own_directories().into_iter().chain(KERNEL).chain(["/tmp", "/var/tmp"]).chain(daemons);
+        for directory in fixed.map(resolve).chain(self.writable.iter().cloned()) {
+            view.add_directory(&directory)?;
+        }
+        fs::set_permissions(view.locate(resolve("/var/tmp")), Permissions::from_mode(0o1777))?;
+
+        for (path, file) in &self.links {
+            symlink(file, view.make_room(path)?)?;
         }
 
         // A user's namespace has only one user and one group.
-        replace_account("/etc/passwd", "hacluster:x:0:0::/var/lib/pacemaker:/usr/sbin/nologin")?;
-        replace_account("/etc/group", "haclient:x:0:")?;
-        replace_file("/etc/hosts", "")?;
-        Ok(files)
-    }
-
-    /// Makes the programs below a prefix appear below `/usr`. Those that it lacks stay the system's.
-    pub(crate) fn install_programs(&mut self, prefix: &Path) -> io::Result<()> {
-        if prefix == Path::new("/usr") {
-            return Ok(());
-        }
-
-        for program in fs::read_dir(prefix.join("sbin")).into_iter().flatten() {
-            let program = program?;
-            self.link(&program.path(), &Path::new("/usr/sbin").join(program.file_name()))?;
-        }
-
-        let daemons = ["lib/pacemaker", "libexec/pacemaker"].map(|directory| prefix.join(directory));
-        if let Some(daemons) = daemons.iter().find(|directory| directory.join("pacemaker-based").exists()) {
-            let place = Path::new(DAEMON_PROGRAMS[0]);
-            self.ensure_directory(place)?;
-            mount::bind(daemons, place)?;
-        }
-        Ok(())
-    }
-
-    /// Installs OCF agents under their file names.
-    pub(crate) fn install_agents(&mut self, agents: &[PathBuf]) -> io::Result<()> {
-        let provider = Path::new(OCF_AGENTS).join(PROVIDER);
-        for agent in agents {
-            self.link(agent, &provider.join(agent.file_name().unwrap_or_default()))?;
-        }
-        Ok(())
-    }
-
-    /// Makes a file appear at another path, in place of what is there.
-    pub(crate) fn link(&mut self, file: &Path, path: &Path) -> io::Result<()> {
-        let directory = path.parent().unwrap_or(path);
-        self.ensure_directory(directory)?;
-        self.make_extensible(directory)?;
-
-        match path.symlink_metadata() {
-            Ok(old) if old.is_symlink() => fs::remove_file(path)?,
-            // It is a mount point.
-            Ok(_) => return mount::bind(file, path),
-            Err(_) => {}
-        }
-        symlink(file, path)
-    }
-
-    /// Puts an empty directory in memory at a path.
-    fn cover(&mut self, directory: &Path) -> io::Result<()> {
-        self.ensure_directory(directory)?;
-        mount::create("tmpfs", directory, "mode=755")
-    }
-
-    fn ensure_directory(&mut self, directory: &Path) -> io::Result<()> {
-        let Some(parent) = directory.parent().filter(|_| !directory.is_dir()) else { return Ok(()) };
-        self.ensure_directory(parent)?;
-        self.make_extensible(parent)?;
-
-        fs::create_dir(directory)?;
-        self.own.insert(directory.canonicalize()?);
-        Ok(())
-    }
-
-    /// Lets entries be added to a directory, without changing this machine.
-    fn make_extensible(&mut self, directory: &Path) -> io::Result<()> {
-        let directory = directory.canonicalize()?;
-        if self.own.insert(directory.clone()) { rebuild(&directory, |_| true) } else { Ok(()) }
+        let etc = resolve("/etc");
+        let users = replace_account("/etc/passwd", "hacluster:x:0:0::/var/lib/pacemaker:/usr/sbin/nologin")?;
+        fs::write(view.make_room(&etc.join("passwd"))?, users)?;
+        fs::write(view.make_room(&etc.join("group"))?, replace_account("/etc/group", "haclient:x:0:")?)?;
+        fs::write(view.make_room(&etc.join("hosts"))?, "")
     }
 }
 
-/// Covers a directory with one in memory that has the entries that `is_kept`.
-fn rebuild(directory: &Path, is_kept: impl Fn(&OsStr) -> bool) -> io::Result<()> {
-    // The descriptor still leads to the old directory when its path no longer does.
-    let handle = File::open(directory)?;
-    let old = PathBuf::from(format!("/proc/self/fd/{}", handle.as_raw_fd()));
-    let entries = fs::read_dir(directory)?.collect::<io::Result<Vec<_>>>()?;
-    mount::create("tmpfs", directory, "mode=755")?;
-
-    for entry in entries.iter().filter(|entry| is_kept(&entry.file_name())) {
-        let source = old.join(entry.file_name());
-        let target = directory.join(entry.file_name());
-        let kind = entry.file_type()?;
-        if kind.is_symlink() {
-            symlink(fs::read_link(source)?, target)?;
-            continue;
-        }
-
-        if kind.is_dir() {
-            fs::create_dir(&target)?;
-        } else {
-            File::create(&target)?;
-        }
-        match mount::bind(&source, &target) {
-            // Another program has removed it meanwhile.
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-            outcome => outcome?,
-        }
+fn add_devices(view: &View<'_>) -> io::Result<()> {
+    // On a writable mount, root could change the owner or the mode of the machine's.
+    for device in DEVICES.into_iter().map(Path::new).filter(|device| device.exists()) {
+        File::create_new(view.locate(device))?;
+        mount::bind_read_only(device, &view.locate(device))?;
     }
-    Ok(())
+    for (link, target) in DEVICE_LINKS {
+        symlink(target, view.locate(link))?;
+    }
+
+    fs::create_dir(view.locate("/dev/shm"))?;
+    fs::create_dir(view.locate("/dev/pts"))?;
+    mount::create("devpts", &view.locate("/dev/pts"), "newinstance,ptmxmode=666")
 }
 
-/// Replaces or adds a line of `/etc/passwd` or `/etc/group`. It comes last, so that id 0 keeps the name root.
-fn replace_account(path: &str, line: &str) -> io::Result<()> {
+/// Returns the directories that begin empty on each host, whatever the machine has in them.
+fn list_own_directories() -> Vec<&'static str> {
+    let existing = OTHER_STATE.into_iter().filter(|path| Path::new(path).is_dir());
+    DISK.into_iter().chain([STATE]).chain(existing).collect()
+}
+
+/// Returns a directory that each host needs for itself, and that it would lose if this path were shared.
+fn find_conflict(path: &Path) -> Option<PathBuf> {
+    let mut whole = DISK.into_iter().chain([STATE, "/proc", "/sys"]).map(resolve);
+    let provider = format!("{OCF_AGENTS}/{PROVIDER}");
+    let mut tops = VOLATILE.into_iter().chain(["/etc/hosts", "/usr/sbin", DAEMON_PROGRAMS[0], &provider]).map(resolve);
+
+    let overlapping = whole.find(|own| own.starts_with(path) || path.starts_with(own));
+    overlapping.or_else(|| tops.find(|own| own.starts_with(path)))
+}
+
+/// Returns the job's program, and the regular files among its arguments.
+fn find_named_files(job: &Job) -> Vec<PathBuf> {
+    let directories = env::split_paths(find_variable(job, "PATH").unwrap_or_default());
+    let program =
+        job.command.first().and_then(|name| directories.map(|path| path.join(name)).find(|path| path.is_file()));
+
+    let words = job.command.iter().map(PathBuf::from).filter(|path| path.is_file());
+    program.into_iter().chain(words).flat_map(|file| [resolve(file.parent().unwrap_or(&file)), resolve(file)]).collect()
+}
+
+fn find_variable<'a>(job: &'a Job, name: &str) -> Option<&'a OsStr> {
+    job.environment.iter().rev().find(|(known, _)| known == name).map(|(_, value)| value.as_os_str())
+}
+
+/// Returns a path without the machine's symbolic links. It need not exist.
+fn resolve(path: impl AsRef<Path>) -> PathBuf {
+    let path = path.as_ref();
+    path.canonicalize().unwrap_or_else(|_| match (path.parent(), path.file_name()) {
+        (Some(parent), Some(name)) => resolve(parent).join(name),
+        _ => path.to_owned(),
+    })
+}
+
+/// Returns whether a path is one of some directories, or below one.
+fn is_below(path: &Path, directories: impl IntoIterator<Item = impl AsRef<Path>>) -> bool {
+    directories.into_iter().any(|directory| path.starts_with(directory))
+}
+
+/// Returns `/etc/passwd` or `/etc/group` with a line replaced or added. It comes last, so that id 0 keeps the name root.
+fn replace_account(path: &str, line: &str) -> io::Result<String> {
     let name = line.split(':').next();
     let old = fs::read(path)?;
     let old = String::from_utf8_lossy(&old);
 
     let lines: Vec<&str> = old.lines().filter(|other| other.split(':').next() != name).chain([line]).collect();
-    replace_file(path, &(lines.join("\n") + "\n"))
-}
-
-/// Covers a file with one in memory.
-fn replace_file(path: &str, text: &str) -> io::Result<()> {
-    let path = Path::new(path);
-    let copy = Path::new(HOME).join(path.file_name().unwrap_or_default());
-    fs::write(&copy, text)?;
-    mount::bind(&copy, path)
+    Ok(lines.join("\n") + "\n")
 }

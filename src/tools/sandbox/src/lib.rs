@@ -10,6 +10,7 @@
 pub mod client;
 mod cuts;
 mod file_system;
+pub mod mounts;
 pub mod nodes;
 pub mod options;
 pub mod orders;
@@ -17,6 +18,7 @@ mod protocol;
 pub mod saved_cib;
 pub mod server;
 mod settling;
+mod view;
 
 /// A value, or a message for the user.
 pub type Result<T> = std::result::Result<T, String>;

@@ -52,6 +52,8 @@ pub struct Plan {
     pub home: &'static Path,
     /// The directory for the hosts' disks.
     pub disks: PathBuf,
+    /// The root directory of each node, and then the client's. Each has `home` and `disks` at the same paths.
+    pub roots: Vec<PathBuf>,
     /// The nodes' names, which must be safe as words of a command.
     pub names: Vec<String>,
     /// The network that `corosync_conf` describes.
@@ -91,7 +93,7 @@ impl Nodes {
         }
         names.push(client);
 
-        let lan = Lan::start(names.len(), 1, 0, &plan.disks)?;
+        let lan = Lan::start_confined(plan.roots, &plan.disks)?;
         for host in 0..size {
             plan.network.install(lan.host(host)?, &plan.corosync_conf)?;
         }
@@ -108,10 +110,13 @@ impl Nodes {
         for (host, name) in names.iter().enumerate() {
             let _ignored = writeln!(hosts, "{} {name}", lan::address(host, 0)); // a `String` accepts all
         }
-        fs::write("/etc/hosts", hosts)?;
 
         let remarks = vec![String::new(); size];
-        Ok(Nodes { home, has_pacemaker, names, remarks, cuts: Mutex::default(), _power: power, lan })
+        let nodes = Nodes { home, has_pacemaker, names, remarks, cuts: Mutex::default(), _power: power, lan };
+        for host in 0..=size {
+            nodes.lan().host(host)?.write("/etc/hosts", &hosts)?;
+        }
+        Ok(nodes)
     }
 
     /// Starts the daemons with a CIB or an empty one, and waits until every node has joined the cluster.

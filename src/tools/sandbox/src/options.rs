@@ -36,6 +36,9 @@ pub struct Options {
     /// Keep each node's logs and state in this directory, which must be new or empty
     #[arg(long, value_name = "DIRECTORY")]
     pub(crate) logs: Option<PathBuf>,
+    /// Let the nodes change this file or directory, like the working directory and /tmp; may be repeated
+    #[arg(long = "share", value_name = "PATH")]
+    pub(crate) shares: Vec<PathBuf>,
     /// Be the process that owns the nodes.
     #[arg(long = "server", hide = true)]
     pub is_server: bool,

@@ -3,7 +3,8 @@
 use crate::{
     Result,
     client::NAMESPACE_ADVICE,
-    file_system::{FileSystem, HOME},
+    file_system::{DISKS, FileSystem, HOME},
+    mounts::MountWatch,
     nodes::{Nodes, Plan, SYSTEM_PATH, TIMEOUT},
     options::Options,
     orders,
@@ -44,8 +45,6 @@ const NETWORK: NetworkSettings = NetworkSettings { token: 3000, ..NetworkSetting
 /// Lets the links come up at once. Their timeout stays that of the token.
 const QUICK_LINKS: &str = "totem {\n\tinterface {\n\t\tknet_ping_interval: 100\n\t\tknet_ping_timeout: 1500\n\t}\n";
 
-const FENCE_AGENT: &str = "/usr/sbin/fence_sandbox";
-
 /// Starts the cluster, runs the command that arrives on standard input, and replies there. Returns only if it was not started by
 /// [`crate::client::launch`].
 pub fn serve(options: &Options) -> Result<u8> {
@@ -60,10 +59,16 @@ pub fn serve(options: &Options) -> Result<u8> {
         return Err("the server has got no command".to_owned());
     };
 
-    let reply = prepare(options).and_then(|(plan, configuration)| {
+    let reply = prepare(options, &job).and_then(|(plan, configuration, watch)| {
         // A process with threads could not have entered the namespaces.
         thread::spawn(|| {
             let _ignored = io::copy(&mut io::stdin(), &mut io::sink()); // an error also means that the user's process is gone
+            process::exit(0);
+        });
+        let user = socket.try_clone().map_err(|error| format!("the server's socket: {error}"))?;
+        thread::spawn(move || {
+            let reason = format!("{}, so the sandbox has ended", watch.await_loss());
+            let _ignored = protocol::reply(&user, &Err(reason)); // the user's process may be gone
             process::exit(0);
         });
         run_in_cluster(plan, configuration.as_ref(), &job, streams)
@@ -72,42 +77,41 @@ pub fn serve(options: &Options) -> Result<u8> {
     process::exit(0)
 }
 
-/// Checks the options, and makes this process's view of the machine that of a node. Returns the cluster to start, and the
-/// user's configuration for it.
-fn prepare(options: &Options) -> Result<(Plan, Option<Document>)> {
+/// Checks the options, and creates a view of the machine for each host and for this process. Returns the cluster to start, the
+/// user's configuration for it, and the watch on the file systems that the views hold.
+fn prepare(options: &Options, job: &Job) -> Result<(Plan, Option<Document>, MountWatch)> {
     let names: Vec<String> = (0..options.nodes.into()).map(lan::host_name).collect();
     let configuration = options.cib.as_deref().map(|path| read_configuration(path, &names)).transpose()?;
     let agents = options.agents.iter().map(|path| find_agent(path)).collect::<Result<Vec<_>>>()?;
-    let disks = options.logs.as_deref().map(create_log_directory).transpose()?;
+    let logs = options.logs.as_deref().map(create_log_directory).transpose()?;
     let program = env::current_exe().map_err(|error| format!("this program's path: {error}"))?;
     let prefix = program.ancestors().nth(2).unwrap_or(Path::new("/usr"));
 
+    let mut watch = MountWatch::open().map_err(|error| format!("can't read this machine's mounts: {error}"))?;
+    let mut files = FileSystem::plan(job, &options.shares, logs)?;
+    files
+        .install(&program, prefix, &agents)
+        .map_err(|error| format!("can't install the programs on the nodes: {error}"))?;
+
     let namespaces = CloneFlags::CLONE_NEWNS | CloneFlags::CLONE_NEWNET | CloneFlags::CLONE_NEWIPC;
-    let mut files = unshare(namespaces)
+    let roots = unshare(namespaces)
         .map_err(io::Error::from)
-        .and_then(|()| FileSystem::create())
+        .and_then(|()| files.enter(names.len() + 1, &mut watch))
         .map_err(|error| format!("can't create the nodes' file system: {error}\n{NAMESPACE_ADVICE}"))?;
-    let mut install = || {
-        files.install_programs(prefix)?;
-        files.install_agents(&agents)?;
-        files.link(&program, Path::new("/usr/sbin/systole-sandbox"))?;
-        files.link(&Path::new(HOME).join("fence"), Path::new(FENCE_AGENT))?;
-        env::set_current_dir("/")
-    };
-    install().map_err(|error| format!("can't install the programs on the nodes: {error}"))?;
     check_installation(prefix, options.corosync_only)?;
 
     let quorum = if names.len() == 2 { TWO_NODES } else { "" };
     let corosync_conf = NETWORK.configuration_with(names.len(), quorum).replacen("totem {\n", QUICK_LINKS, 1);
     let plan = Plan {
         home: Path::new(HOME),
-        disks: disks.unwrap_or_else(|| Path::new(HOME).join("disks")),
+        disks: DISKS.into(),
+        roots,
         corosync_conf: corosync_conf.replace("cluster_name: clusters", "cluster_name: sandbox"),
         network: NETWORK,
         has_pacemaker: !options.corosync_only,
         names,
     };
-    Ok((plan, configuration))
+    Ok((plan, configuration, watch))
 }
 
 /// Reads the user's CIB. Fails if it has another node, which the cluster would try to fence for ever.

@@ -32,6 +32,30 @@ pub struct System {
     pub shared: PathBuf,
 }
 
+/// Where a host's files come from.
+#[derive(Debug, Clone)]
+pub(crate) enum Root {
+    /// This machine's, which the host can change.
+    Machine,
+    /// Another release's.
+    System(System),
+    /// A directory that the caller has prepared, and that has the host's disk at the same path. The kernel's settings are read-only.
+    Confined(PathBuf),
+}
+
+impl Root {
+    pub(crate) fn of(system: Option<System>) -> Root {
+        system.map_or(Root::Machine, Root::System)
+    }
+
+    pub(crate) fn path(&self) -> &Path {
+        match self {
+            Root::Machine => Path::new("/"),
+            Root::System(System { root, .. }) | Root::Confined(root) => root,
+        }
+    }
+}
+
 /// A running virtual host. Dropping it ends every process in it.
 #[derive(Debug)]
 pub struct Host {
@@ -84,16 +108,30 @@ impl Host {
         volatile: &[&str],
         disk: Option<(&Path, &[&str])>,
     ) -> io::Result<Host> {
+        Host::boot_from(name, &Root::of(system.cloned()), volatile, disk)
+    }
+
+    pub(crate) fn boot_from(
+        name: &str,
+        root: &Root,
+        volatile: &[&str],
+        disk: Option<(&Path, &[&str])>,
+    ) -> io::Result<Host> {
         let user_namespace = !is_root()?;
         let mut command = Command::new("unshare");
         command.args(["--net", "--mount", "--pid", "--ipc", "--uts", "--fork", "--kill-child", "--mount-proc"]);
+        // With the default, `private`, the host would keep a file system mounted after this machine has unmounted it.
+        command.args(["--propagation", "slave"]);
         if user_namespace {
             command.args(["--user", "--map-root-user"]);
         }
-        command.args(["sh", "-c", INIT]).env("NAME", name).env("PRIVATE", volatile.join(" ")).env_remove("SYSTEM");
-        if let Some(System { root, shared }) = system {
-            command.env("SYSTEM", root).env("SHARED", shared);
-        }
+        command.args(["sh", "-c", INIT]).env("NAME", name).env("PRIVATE", volatile.join(" "));
+        command.env_remove("SYSTEM").env_remove("CONFINED");
+        match root {
+            Root::Machine => &mut command,
+            Root::System(System { root, shared }) => command.env("SYSTEM", root).env("SHARED", shared),
+            Root::Confined(root) => command.env("CONFINED", root),
+        };
         if let Some((path, folders)) = disk {
             command.env("DISK", path).env("KEPT", folders.join(" "));
         }

@@ -6,7 +6,7 @@
 //! it. Needs root, if only of a user namespace, iproute2 and util-linux: [`skip_reason`] names what is missing.
 
 use crate::{
-    host::{Host, Outcome, System},
+    host::{Host, Outcome, Root, System},
     network_conditions::{NetworkConditions, PathConditions},
     rights,
     switch::Switch,
@@ -24,7 +24,7 @@ use sys_namespaces::network::{self, Port};
 pub use crate::rights::missing_rights;
 
 /// Folders whose content a host loses with its power. `/tmp` is this machine's, because build results may be there.
-const VOLATILE: [&str; 2] = ["/run", "/dev/shm"];
+pub const VOLATILE: [&str; 2] = ["/run", "/dev/shm"];
 
 /// Folders on each host's own disk, if its system has them.
 pub const DISK: [&str; 8] = [
@@ -95,8 +95,7 @@ pub enum Disk {
 #[derive(Debug)]
 pub struct Lan {
     hosts: Vec<Option<Host>>,
-    /// Each host's system. `None`: this machine's.
-    systems: Vec<Option<System>>,
+    roots: Vec<Root>,
     networks: usize,
     fabric: Fabric,
     disks: PathBuf,
@@ -189,18 +188,26 @@ impl Lan {
 
     /// Like [`Lan::start`], with a host for each system. `None` stands for this machine's.
     pub fn start_systems(systems: Vec<Option<System>>, networks: usize, seed: u64, disks: &Path) -> io::Result<Lan> {
-        Lan::boot_hosts(Fabric::start(Some(Switch::start(networks, seed)?))?, systems, networks, disks)
+        let roots = systems.into_iter().map(Root::of).collect();
+        Lan::boot_hosts(Fabric::start(Some(Switch::start(networks, seed)?))?, roots, networks, disks)
+    }
+
+    /// Starts one network, with a host for each root directory. Those are mount points that have `disks` at the same path. The hosts
+    /// get `/sys` and the settings in `/proc` read-only.
+    pub fn start_confined(roots: Vec<PathBuf>, disks: &Path) -> io::Result<Lan> {
+        let roots = roots.into_iter().map(Root::Confined).collect();
+        Lan::boot_hosts(Fabric::start(Some(Switch::start(1, 0)?))?, roots, 1, disks)
     }
 
     /// Starts hosts on the kernel's bridges. Power loss is the only possible fault.
     pub fn bridged(hosts: usize, networks: usize, disks: &Path) -> io::Result<Lan> {
-        Lan::boot_hosts(Fabric::start_bridges(networks)?, vec![None; hosts], networks, disks)
+        Lan::boot_hosts(Fabric::start_bridges(networks)?, vec![Root::Machine; hosts], networks, disks)
     }
 
-    /// Boots a host with an empty disk for each system, and connects all hosts to each network of the fabric.
-    fn boot_hosts(fabric: Fabric, systems: Vec<Option<System>>, networks: usize, disks: &Path) -> io::Result<Lan> {
-        let none = systems.iter().map(|_| None).collect();
-        let mut lan = Lan { hosts: none, systems, networks, fabric, disks: disks.to_owned() };
+    /// Boots a host with an empty disk for each root, and connects all hosts to each network of the fabric.
+    fn boot_hosts(fabric: Fabric, roots: Vec<Root>, networks: usize, disks: &Path) -> io::Result<Lan> {
+        let none = roots.iter().map(|_| None).collect();
+        let mut lan = Lan { hosts: none, roots, networks, fabric, disks: disks.to_owned() };
         (0..lan.hosts()).try_for_each(|host| lan.power_on(host, Disk::Wiped))?;
         Ok(lan)
     }
@@ -253,11 +260,10 @@ impl Lan {
             fs::remove_dir_all(&path)?;
         }
         fs::create_dir_all(&path)?;
-        let system = self.systems.get(host).and_then(Option::as_ref);
-        let root = system.map_or(Path::new("/"), |system| &system.root);
+        let root = self.roots.get(host).unwrap_or(&Root::Machine);
         let folders: Vec<&str> =
-            DISK.into_iter().filter(|folder| root.join(folder.trim_start_matches('/')).is_dir()).collect();
-        let fresh = Host::boot(&name, system, &VOLATILE, Some((&path, &folders)))?;
+            DISK.into_iter().filter(|folder| root.path().join(folder.trim_start_matches('/')).is_dir()).collect();
+        let fresh = Host::boot_from(&name, root, &VOLATILE, Some((&path, &folders)))?;
         for network in 0..self.networks {
             self.connect(&fresh, host, network)?;
         }

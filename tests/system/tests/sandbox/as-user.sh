@@ -1,4 +1,4 @@
-# Runs the script $2 as nobody, with the installation $1. It needs its own mount namespace.
+# Runs the script $2 as the user with the id $3, with the installation $1. It needs its own mount namespace.
 # nobody may lack access to the checkout. The marker stands for a real cluster's file.
 mount --bind "$1" /mnt
 mount -t tmpfs tmpfs /tmp
@@ -8,5 +8,5 @@ cp -r /mnt/usr/share/systole/examples /tmp/home
 chown -R nobody /tmp/home /var/lib/pacemaker
 cd /tmp/home
 
-exec setpriv --reuid=65534 --regid=65534 --clear-groups env -i HOME=/tmp/home PATH=/mnt/usr/bin:/usr/bin:/bin \
+exec setpriv --reuid="$3" --regid="$3" --clear-groups env -i HOME=/tmp/home PATH=/mnt/usr/bin:/usr/bin:/bin \
   LD_LIBRARY_PATH="$(dirname /mnt/usr/lib/*/libcpg.so)" timeout 300 bash -exo pipefail -c "$2"

@@ -1,4 +1,5 @@
-//! Uses `systole-sandbox` as an unprivileged user: follows its guide, and runs the cases of `cases.sh`.
+//! Uses `systole-sandbox` as an unprivileged user: follows its guide, and runs the cases of `cases.sh`. Those of `machine.sh`
+//! also start it as root.
 
 use harness::{Completion, Test};
 use playground::demo::NAMESPACE_PROBE;
@@ -6,13 +7,25 @@ use std::{fs, process::Command};
 use xtask::{Result, layout, packages, run, stage::Stage};
 
 const CASES: [&str; 7] = ["command", "orders", "corosync_only", "isolation", "kill", "mistakes", "several"];
+const MACHINE_CASES: [&str; 6] = ["files", "endpoints", "kernel", "views", "mounts", "shares"];
+
+const ROOT: u32 = 0;
+const NOBODY: u32 = 65534;
 
 fn main() -> std::process::ExitCode {
     let case =
         |name| test(name, move |stage| as_user(stage, &format!("{}\ncase_{name}", include_str!("cases.sh"))).map(drop));
+    let machine_case = |(name, user): (&str, u32)| {
+        let script = format!("{}{}\nuser={user}\ncase_{name}", include_str!("cases.sh"), include_str!("machine.sh"));
+        test(&format!("machine-{name}-{user}"), move |stage| run_as(ROOT, stage, &script).map(drop))
+    };
+    let machine = MACHINE_CASES.into_iter().flat_map(|name| [(name, ROOT), (name, NOBODY)]).map(machine_case);
     let demo = test("demo", |stage| playground::demo::show(stage, true));
-    let tests =
-        CASES.into_iter().map(case).chain([test("guide", follow_guide), demo, test("monitor-on-exit", watch_service)]);
+    let tests = CASES.into_iter().map(case).chain(machine).chain([
+        test("guide", follow_guide),
+        demo,
+        test("monitor-on-exit", watch_service),
+    ]);
     harness::Program { set_up: packages::for_check, width: 2 }.run(Ok(harness::select(tests)))
 }
 
@@ -57,9 +70,13 @@ fn watch_service(stage: &Stage) -> Result<()> {
     as_user(stage, &script).map(drop)
 }
 
-/// Runs a script as nobody, in a copy of the examples, with the stage as its installation. Returns its output.
 fn as_user(stage: &Stage, script: &str) -> Result<String> {
+    run_as(NOBODY, stage, script)
+}
+
+/// Runs a script as a user, in a copy of the examples, with the stage as its installation. Returns its output.
+fn run_as(user: u32, stage: &Stage, script: &str) -> Result<String> {
     let mut command = Command::new("unshare");
     command.args(["--mount", "sh", "-ec", include_str!("as-user.sh"), "sh"]).arg(&stage.root).arg(script);
-    run::output(&mut command)
+    run::output(command.arg(user.to_string()))
 }

@@ -1,12 +1,8 @@
 //! Builds a copy of the host's directory tree whose changes stay in memory.
 
-use crate::mount::mount;
-use libc::{MS_BIND, MS_NODEV, MS_NOEXEC, MS_RDONLY, MS_REC, MS_REMOUNT, MS_SLAVE, c_ulong};
-use nix::{
-    errno::Errno,
-    sys::statvfs::{FsFlags, statvfs},
-    unistd::pivot_root,
-};
+use crate::mount::{enter_root, follow_host, mount};
+use libc::{MS_BIND, MS_NODEV, MS_NOEXEC, MS_RDONLY, MS_REMOUNT, c_ulong};
+use nix::sys::statvfs::{FsFlags, statvfs};
 use std::{
     env::set_current_dir,
     fs, io,
@@ -60,8 +56,7 @@ fn copy_mount(path: &Path, number: usize) -> io::Result<()> {
 
 /// Makes a copy of the mounts `visible` the root of this mount namespace, and releases all others. The `sockets` keep working.
 pub(crate) fn replace_root(visible: &[&Path], sockets: &[&str]) -> io::Result<()> {
-    // Nothing may propagate to the host, but what the host unmounts meanwhile must not stay mounted here.
-    mount("", Path::new("/"), "", MS_REC | MS_SLAVE, "")?;
+    follow_host()?;
     mount("tmpfs", Path::new(SCRATCH), "tmpfs", 0, SCRATCH_OPTIONS)?;
     fs::create_dir(ROOT)?;
 
@@ -78,9 +73,5 @@ pub(crate) fn replace_root(visible: &[&Path], sockets: &[&str]) -> io::Result<()
     }
     mount("proc", &inside(Path::new("/proc")), "proc", MS_RDONLY | MS_NODEV | MS_NOEXEC, "")?;
 
-    set_current_dir(ROOT)?;
-    pivot_root(".", ".")?;
-    // SAFETY: the path is a C string. After this form of pivot_root(2), it names the old root.
-    Errno::result(unsafe { libc::umount2(c".".as_ptr(), libc::MNT_DETACH) })?;
-    set_current_dir("/")
+    enter_root(Path::new(ROOT))
 }

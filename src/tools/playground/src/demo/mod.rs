@@ -51,7 +51,7 @@ pub fn show(stage: &Stage, has_pacemaker: bool) -> Result<()> {
     sandbox.args(["--", "bash", "-c", include_str!("../files/demo.sh"), "demo"]).arg(chat);
     sandbox.arg(stage.corosync_libraries()?).arg(has_pacemaker.to_string());
 
-    let status = sandbox.current_dir("/").status().map_err(|error| format!("{SANDBOX}: {error}"))?;
+    let status = sandbox.current_dir("/tmp").status().map_err(|error| format!("{SANDBOX}: {error}"))?;
     if status.success() { Ok(()) } else { Err(format!("the demo has failed: {status}")) }
 }
 

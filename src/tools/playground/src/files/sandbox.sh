@@ -1,17 +1,18 @@
 # Gives this mount namespace a root in memory: this machine's system, copy-on-write, with Systole installed over it.
 stage=$1 project=$2 features=$3
+shift 3
 umask 022
 
-mount -t tmpfs tmpfs /dev/shm
+mount -t tmpfs sandbox /dev/shm
 cd /dev/shm
 mkdir root
-mount -t tmpfs -o mode=755 tmpfs root
-for directory in bin etc lib lib64 sbin usr var; do
+mount -t tmpfs -o mode=755 sandbox root
+for directory; do
   if [ -L /$directory ]; then
     cp -P /$directory root
   elif [ -d /$directory ]; then
     mkdir $directory $directory.work root/$directory
-    mount -t overlay overlay -o lowerdir=/$directory,upperdir=$directory,workdir=$directory.work root/$directory
+    mount -t overlay sandbox -o nodev,lowerdir=/$directory,upperdir=$directory,workdir=$directory.work root/$directory
   fi
 done
 
@@ -21,12 +22,12 @@ mkdir -p dev/pts dev/shm mnt old playground proc root run stage sys
 mkdir -m 1777 tmp
 for device in full null random tty urandom zero; do
   touch dev/$device
-  mount --bind /dev/$device dev/$device
+  mount --bind -o ro /dev/$device dev/$device
 done
-mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts
+mount -t devpts -o newinstance,ptmxmode=666 sandbox dev/pts
 ln -s pts/ptmx dev/ptmx
 cp -P /dev/fd /dev/stdin /dev/stdout /dev/stderr dev
-mount -t proc proc proc
+mount -t proc sandbox proc
 mount --bind -o ro "$project" mnt
 mount --bind -o ro "$stage" stage
 

@@ -13,6 +13,21 @@ if [ "$SYSTEM" ]; then
   cd /
   umount -l /mnt
 fi
+if [ "$CONFINED" ]; then
+  # In a user namespace, /proc and /sys can only be mounted while the old ones are still there.
+  mount -n -t sysfs -o ro sandbox "$CONFINED/sys"
+  if [ "$CONFINED" != / ]; then
+    mount -n -t proc sandbox "$CONFINED/proc"
+    cd "$CONFINED"
+    pivot_root . run
+    cd /
+    umount -n -l /run
+  fi
+  # Root may write to these in any namespace.
+  for setting in $(find /proc/[!0-9]* -maxdepth 0 -type d -o -type f -perm /222); do
+    mount -n --bind -o ro $setting $setting
+  done
+fi
 hostname $NAME
 for folder in $PRIVATE $KEPT; do
   [ -d $folder ] || { echo "$folder is missing: install the package that has it" >&2; exit 1; }
@@ -23,7 +38,7 @@ for folder in $KEPT; do
   done
   mount --bind "$DISK$folder" $folder
 done
-for folder in $PRIVATE; do mount -t tmpfs -o mode=755 tmpfs $folder; done
+for folder in $PRIVATE; do mount -t tmpfs -o mode=755 sandbox $folder; done
 chmod 1777 /dev/shm
 mkdir -p /etc/corosync/uidgid.d /run/lock
 [ ! -e /proc/sysrq-trigger ] || mount --bind /dev/null /proc/sysrq-trigger
