@@ -1,7 +1,7 @@
 //! Runs Systole's attribute daemon below Debian's pacemakerd, with Debian's other daemons and tools, on a virtual host. Skipped
 //! without root or Debian's packages.
 
-use pacemaker_client::executor::{Client, Command};
+use pacemaker_client::executor::Client;
 use std::{process::Stdio, time::Duration};
 use testkit::{
     library::child_arguments,
@@ -90,8 +90,10 @@ fn requests_are_carried_out_or_make_the_tool_fail() {
 #[ignore = "child program"]
 fn the_busy_client() {
     let mut executor = Client::connect("busy").expect("an executor");
+    // The event repeats the name, so a long one fills the ring buffer soon.
+    let unknown = "x".repeat(4000);
     for _ in 0..1500 {
-        executor.call(&Command::poke()).expect("a reply");
+        executor.unregister(&unknown).expect("a reply");
         while executor.next_event(Some(Duration::from_millis(5))).expect("a connection").is_some() {}
     }
 }
