@@ -2,6 +2,7 @@
 
 use core_agents::{Invocation, StartError, stop_without_secrets_text};
 use core_executor::OperationId;
+use core_secrets::Secrets;
 use core_types::{Level, text::to_bytes};
 use nix::errno::Errno;
 use std::ffi::OsStr;
@@ -37,5 +38,5 @@ pub(crate) fn start(
     let environment = variables.map(|(name, value)| (OsStr::from_bytes(name), Some(OsStr::from_bytes(value))));
     let (path, environment) = (Path::new(&invocation.path), environment.collect::<Vec<_>>());
     let program = Program { path, arguments: &arguments, environment: &environment, user, input: Input::Nothing };
-    processes.start(id, program)
+    processes.start(id, program, Secrets::of_invocation(invocation, &with_secrets))
 }

@@ -3,6 +3,7 @@
 use core_fencer::{Action, Address, Agent, AgentExit, ClientIdentity, Fencer, Now, RunId, Settings};
 use core_ipc::ClientId;
 use core_messages::fencer::{NACK, without_output};
+use core_secrets::Secrets;
 use core_types::Level;
 use core_xml::{Document, Limits};
 use std::cell::RefCell;
@@ -147,10 +148,12 @@ impl Daemon {
 
     /// Starts a fence agent. If that fails, reports its exit at once.
     fn start_agent(&self, run: RunId, agent: &Agent) {
-        let started = agent.input(|name| sys_agents::secret(&agent.device, name).ok()).and_then(|input| {
+        let mut secrets = Secrets::of_action(agent.action(), &agent.parameters);
+        let read = |name: &str| sys_agents::secret(&agent.device, name).ok().inspect(|value| secrets.add_stored(value));
+        let started = agent.input(read).and_then(|input| {
             let path = Path::new(&agent.path);
             let program = Program { path, arguments: &[], environment: &[], user: None, input: Input::Text(&input) };
-            self.processes.start(run, program)
+            self.processes.start(run, program, secrets)
         });
         match started {
             Ok(pid) => drop(self.exits.pids.borrow_mut().insert(run, pid)),

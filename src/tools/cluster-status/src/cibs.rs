@@ -21,7 +21,11 @@ pub(crate) const NOT_RUNNING: &str = "Pacemaker does not run on this node, or th
 pub(crate) const HANGING: &str = "Pacemaker's CIB manager on this node does not answer";
 
 /// Returns the scheduler's input for the host's release, or for the cluster's if that is newer. It plans as the CIB's DC does.
-pub(crate) fn input_of(cib: Document, now: DateTime) -> Input {
+///
+/// All reports, checks and explanations start here, so this is where exit reasons lose their secrets.
+pub(crate) fn input_of(mut cib: Document, now: DateTime) -> Input {
+    core_secrets::hide_in_exit_reasons(&mut cib);
+
     let feature_set = cib.attribute(cib.root(), "crm_feature_set").unwrap_or_default();
     let release = sys_pacemaker_daemon::nearest_release().for_feature_set(feature_set);
 

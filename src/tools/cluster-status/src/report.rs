@@ -297,9 +297,12 @@ fn read_nodes(status: &Status, shown: &Document) -> Vec<Node> {
         let of_node =
             section_elements(shown, "node_attributes").filter(|node| shown.attribute(*node, "name") == Some(name));
         let attributes = of_node.flat_map(|node| shown.elements(node));
-        attributes
-            .map(|attribute| (attribute_text(shown, attribute, "name"), attribute_text(shown, attribute, "value")))
-            .collect()
+        let read = |attribute| {
+            let name = attribute_text(shown, attribute, "name");
+            let value = core_secrets::shown(&name, shown.attribute(attribute, "value").unwrap_or_default());
+            (name, value.to_owned())
+        };
+        attributes.map(read).collect()
     };
     let read = |node: Element| {
         let name = attribute_text(shown, node, "name");
@@ -341,7 +344,7 @@ fn read_resources(status: &Status, shown: &Document) -> Vec<Resource> {
                     is_managed: shown.attribute(element, "managed") == Some("true"),
                     is_disabled: disabled.contains(id.as_str()),
                     flags: read_flags(shown, element, names),
-                    description: described.unwrap_or_default().to_owned(),
+                    description: core_secrets::shown("", described.unwrap_or_default()).to_owned(),
                     node: String::new(),
                     is_unclean: false,
                     id,

@@ -5,7 +5,7 @@ use crate::{
     cluster::cib::{self, Cib, DANGEROUS, force_hint},
 };
 use clap::Args;
-use core_cib::{Checks, difference, patch_lines};
+use core_cib::{Checks, difference, patch_lines_for};
 use core_messages::{cib::Operation, exit};
 use core_status::Markup;
 use core_types::{
@@ -208,7 +208,7 @@ impl Arguments {
         match &content {
             Some(content) if self.display => output.document("content", content),
             Some(patchset) if output.is_xml() => output.document("xml-patchset", patchset),
-            Some(patchset) => patch_lines(patchset)
+            Some(patchset) => patch_lines_for(patchset, "cib_perform_op", true)
                 .iter()
                 .filter(|line| !line.contains("Local-only Change"))
                 .for_each(|line| output.line(line)),

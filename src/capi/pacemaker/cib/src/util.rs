@@ -139,7 +139,8 @@ unsafe extern "C-unwind" fn cib_apply_patch_event(
     // SAFETY: a node of the event
     let Some(patchset) = (unsafe { node::read(diff) }) else { return CibError::Invalid.rc() };
     if let Some(logger) = Logger::at(level, c"Config update").filter(|_| level > Level::Critical as c_int) {
-        let lines = core_cib::patch_lines_for(&patchset, "Config update", level < Level::Debug as c_int);
+        let shown = core_secrets::hide_in_xml(&patchset);
+        let lines = core_cib::patch_lines_for(&shown, "Config update", level < Level::Debug as c_int);
         lines.iter().for_each(|line| logger.write(line));
     }
     // SAFETY: a node, and null or a CIB that is given up, by the caller's contract; nothing else refers to the copy

@@ -41,6 +41,11 @@ fn level_for(name: &str) -> Level {
     if name.starts_with(crate::requests::REPORT_PREFIX) { Level::Debug } else { Level::Notice }
 }
 
+/// Returns what the log shows of an attribute's value.
+fn for_log<'a>(name: &str, value: Option<&'a str>) -> &'a str {
+    value.map_or("(unset)", |value| core_secrets::shown(name, value))
+}
+
 impl Attributes {
     /// Handles a message from a member of the group.
     pub fn handle_peer(&mut self, from: &str, message: &Document, now: Now) {
@@ -223,7 +228,7 @@ impl Attributes {
             None | Some(Duration::ZERO) => "no".to_owned(),
             Some(dampening) => format_millis(dampening.as_millis() as u64),
         };
-        let (old, new) = (old.as_deref().unwrap_or("(unset)"), change.value.as_deref().unwrap_or("(unset)"));
+        let (old, new) = (for_log(name, old.as_deref()), for_log(name, change.value.as_deref()));
         let text = format!("Setting {name}[{host}]: {old} -> {new} | from {from} with {delay} write delay");
         self.log(level_for(name), "update_attr_on_host", text);
         if self.is_local_node(host) {
@@ -334,7 +339,7 @@ impl Attributes {
             return None;
         }
         let user = value.and_then(|value| value.user.clone());
-        let (local, received) = (current.as_deref().unwrap_or("(unset)"), change.value.as_deref().unwrap_or("(unset)"));
+        let (local, received) = (for_log(name, current.as_deref()), for_log(name, change.value.as_deref()));
         let text = format!("{name}[{host}]: local value '{local}' takes priority over '{received}' from {from}");
         self.log(level_for(name), "update_attr_on_host", text);
         // the attribute's settings are those of the others

@@ -54,6 +54,20 @@ pub(crate) struct Allowed<'a> {
     known: HashSet<Element>,
 }
 
+/// The elements of a CIB that a user's rules select. It is cheaper than a copy with the readable parts.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Sight(HashMap<Element, Marks>);
+
+impl Sight {
+    /// Returns whether the user may read the root's attributes, and all of `top`, which is the root or a child of it.
+    #[must_use]
+    pub fn covers(&self, cib: &Document, top: Element) -> bool {
+        let mut denied = self.0.iter().filter(|(_, marks)| marks.contains(Marks::DENY)).map(|(node, _)| *node);
+        let is_inside = |node| successors(Some(node), |node| cib.parent(*node)).any(|above| above == top);
+        self.0.contains_key(&cib.root()) && !denied.any(|node| node == cib.root() || is_inside(node))
+    }
+}
+
 /// What a user may do with an element.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Permission {
@@ -69,7 +83,7 @@ impl Access {
     /// Returns whether rules apply to a user if the CIB enables them (`pcmk_acl_required()`).
     #[must_use]
     pub fn is_needed_by(user: &str) -> bool {
-        !matches!(user, "" | "root" | core_messages::DAEMON_USER)
+        core_secrets::is_restricted(user)
     }
 
     /// Reads a user's rules and those of its groups. The user has no rules unless the CIB has exactly one `<acls>`.
@@ -103,6 +117,12 @@ impl Access {
     #[must_use]
     pub fn is_locked_out(&self, cib: &Document) -> bool {
         self.mark_elements(cib).is_err()
+    }
+
+    /// Returns the elements that the rules select. There are none if the user is locked out.
+    #[must_use]
+    pub fn sight(&self, cib: &Document) -> Sight {
+        Sight(self.mark_elements(cib).unwrap_or_default())
     }
 
     /// Adds the rules of a user, group or role, and of the roles that it refers to.

@@ -2,10 +2,10 @@
 
 use core_xml::{Document, Element, Outline, Version, patch_versions};
 
-/// Returns the CIB manager's log lines of a patchset at level info.
+/// Returns the CIB manager's log lines of a patchset at level info, without credentials.
 #[must_use]
 pub fn lines(diff: &Document) -> Vec<String> {
-    lines_for(diff, "cib_perform_op", true)
+    lines_for(&core_secrets::hide_in_xml(diff), "cib_perform_op", true)
 }
 
 /// Returns the log lines of a patchset for a function. For format 1, `is_short` leaves out the unchanged parents.

@@ -22,7 +22,7 @@ pub mod schema;
 mod section;
 pub mod stored;
 
-pub use access::{Access, Decision, Permission};
+pub use access::{Access, Decision, Permission, Sight};
 pub use admission::refusal_reason;
 pub use change::{Change, Failure, Origin, Request, Schemas, Upgraded, Versioning};
 pub use diff_log::{lines as patch_lines, lines_for as patch_lines_for};

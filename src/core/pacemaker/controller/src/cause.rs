@@ -42,7 +42,10 @@ impl Cause {
 
         let subject = match kind {
             _ if operation == "delete" => format!("deletion of {}", path.rsplit('/').next().unwrap_or(path)),
-            "nvpair" => format!("{id} doing {operation} {}={}", text(element, "name"), text(element, "value")),
+            "nvpair" => {
+                let name = text(element, "name");
+                format!("{id} doing {operation} {name}={}", core_secrets::shown(name, text(element, "value")))
+            }
             names::LRM_RSC_OP => {
                 details = format!("magic={} cib={version}", text(element, names::TRANSITION_MAGIC));
                 format!(
@@ -63,4 +66,21 @@ fn version_after(message: &Document, change: Element) -> Version {
     let versions = message.parent(change).and_then(|patchset| message.child(patchset, Some("version")));
     let target = versions.and_then(|versions| message.child(versions, Some("target")));
     target.map_or_default(|target| Version::of(message, target, Version::default()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use core_peers::Host;
+    use core_xml::Limits;
+
+    #[test]
+    fn a_cause_names_a_changed_password_without_its_value() {
+        let text = "<diff><change operation='modify' path='/cib'>\
+            <change-result><nvpair id='x' name='password' value='hidden'/></change-result></change></diff>";
+        let diff = Document::parse(text, Limits::default()).unwrap();
+        let peers = Peers::new(&Host { node: 1, name: "n1".into() }, &[]);
+        let cause = Cause::of(&diff, diff.child(diff.root(), None).unwrap(), &peers);
+        assert_eq!(cause.subject, "x doing modify password=****");
+    }
 }

@@ -21,7 +21,6 @@ pub mod journal;
 pub mod preflight;
 mod preview;
 mod readiness;
-mod secrets;
 mod ties;
 mod trigger;
 mod variables;
@@ -37,7 +36,6 @@ pub use preview::{
     Disruption, Edit, EditKind, Preview, admission_refusal, version_refusal, with_configuration, with_standby,
 };
 pub use readiness::{Certainty, Evidence, Readiness, Subject, report::NodeReport};
-pub use secrets::Redactor;
 pub use trigger::{Author, Trigger, TriggerKind};
 pub use variables::Variables;
 pub use verdict::{NetworkFault, Reach, Verdict};

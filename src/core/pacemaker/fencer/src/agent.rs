@@ -32,7 +32,7 @@ impl Agent {
     ///
     /// # Errors
     /// A secret is missing.
-    pub fn input(&self, read: impl Fn(&str) -> Option<Vec<u8>>) -> Result<Vec<u8>, StartError> {
+    pub fn input(&self, mut read: impl FnMut(&str) -> Option<Vec<u8>>) -> Result<Vec<u8>, StartError> {
         let mut input = Vec::new();
         for (name, value) in &self.parameters {
             input.extend_from_slice(&to_bytes(name));

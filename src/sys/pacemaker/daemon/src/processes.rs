@@ -2,6 +2,7 @@
 
 use crate::Logger;
 use core_agents::{ProcessExit, StartError};
+use core_secrets::Secrets;
 use core_types::Level;
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -32,17 +33,17 @@ impl<I: Copy + Eq + Hash + 'static> Processes<I> {
         Processes { spawner, children: RefCell::default(), on_end: Box::new(on_end), logger }
     }
 
-    /// Starts a program. Returns its process id.
+    /// Starts a program. Returns its process id. Its output will lack the `secrets` that it is given.
     ///
     /// # Errors
     /// The program was not started.
-    pub fn start(self: &Rc<Processes<I>>, id: I, program: Program<'_>) -> Result<u32, StartError> {
+    pub fn start(self: &Rc<Processes<I>>, id: I, program: Program<'_>, secrets: Secrets) -> Result<u32, StartError> {
         let child = self.spawner.spawn(program).map_err(to_start_error)?;
         let pid = child.pid();
         match Watch::of(&child) {
             Ok(watch) => {
                 self.children.borrow_mut().insert(id, child);
-                spawn_local(watch_process(self.clone(), id, watch));
+                spawn_local(watch_process(self.clone(), id, watch, secrets));
                 Ok(pid)
             }
             Err(error) => {
@@ -111,7 +112,12 @@ async fn wait_for_output(stream: Option<&Readable>) -> Ready<'_> {
 
 /// Reads a process's output until it ends, then removes the process and calls `on_end`. A failed wait is reported as an
 /// end by SIGCHLD.
-async fn watch_process<I: Copy + Eq + Hash + 'static>(processes: Rc<Processes<I>>, id: I, mut watch: Watch) {
+async fn watch_process<I: Copy + Eq + Hash + 'static>(
+    processes: Rc<Processes<I>>,
+    id: I,
+    mut watch: Watch,
+    secrets: Secrets,
+) {
     let exit = loop {
         tokio::select! {
             ready = wait_for_output(watch.out.as_ref()) => if !processes.read(id, Stream::Out, ready) { watch.out = None },
@@ -142,11 +148,12 @@ async fn watch_process<I: Copy + Eq + Hash + 'static>(processes: Rc<Processes<I>
         child.output(stream)
     };
     let (stderr, stdout) = (output(Stream::Err), output(Stream::Out));
-    let process_exit = match exit {
+    let mut process_exit = match exit {
         Exit::Code(code) => ProcessExit { code: Some(code), signal: None, stdout, stderr },
         Exit::Signal(signal) => {
             ProcessExit { code: None, signal: Some((signal, Exit::describe_signal(signal))), stdout, stderr }
         }
     };
+    secrets.hide_in_output(&mut process_exit);
     (processes.on_end)(id, Ok(process_exit));
 }

@@ -12,6 +12,7 @@ use core_cib_model::{
 };
 use core_messages::controller::TransitionKey;
 use core_scheduler_base::history::REPEATED;
+use core_secrets::{Quoter, is_secret};
 use core_status::Task;
 use core_xml::{Document, Element};
 use std::{
@@ -46,7 +47,7 @@ pub enum Event {
         node: String,
         /// The attribute's name.
         name: String,
-        /// The value, unless it refers to a secret.
+        /// The value, unless it is a secret or refers to one.
         value: Option<String>,
     },
 }
@@ -128,7 +129,8 @@ impl Finder {
     /// Returns the operations in a patchset that are not known yet. `cib` is the CIB before or afterwards.
     pub(super) fn new_operations(&self, patchset: &Document, cib: &Document) -> Vec<Operation> {
         let new = entries_in(patchset).filter(|found| !self.seen.contains(&identity(found.entry)));
-        new.filter_map(|found| Operation::read(found.entry, node_name(cib, found.holder))).collect()
+        let quoter = Quoter::new(cib);
+        new.filter_map(|found| Operation::read(found.entry, node_name(cib, found.holder), &quoter)).collect()
     }
 
     /// Returns the events in a patchset, with the operations of a node in the order of their calls. `cib` is the CIB afterwards.
@@ -136,6 +138,7 @@ impl Finder {
     pub fn events_in(&mut self, patchset: &Document, cib: &Document) -> Vec<Event> {
         let (mut events, mut past, mut operations) = (Vec::new(), Vec::new(), Vec::new());
         let mut renewals = BTreeMap::new();
+        let quoter = Quoter::new(cib);
         self.compare_states(cib, &mut events);
         for Found { entry, holder, is_addition } in entries_in(patchset) {
             let node = node_name(cib, holder);
@@ -144,7 +147,7 @@ impl Finder {
             *renewals.entry(node).or_insert(true) &= is_new || entry.origin() == Some(REPEATED);
             if is_new {
                 let is_current = is_addition || self.nodes.get(node).is_some_and(|own| own.has_history);
-                operations.extend(Operation::read(entry, node).map(|operation| (operation, is_current)));
+                operations.extend(Operation::read(entry, node, &quoter).map(|operation| (operation, is_current)));
             }
         }
         for (node, is_renewed) in renewals {
@@ -287,7 +290,7 @@ impl Node {
         Some(Event::Membership(name.to_owned(), state))
     }
 
-    /// Adds an event for each transient attribute with a new value. Values that start with `lrm://` are left out.
+    /// Adds an event for each transient attribute with a new value. Secrets and references to them are left out.
     fn compare_attributes(&mut self, node: &str, state: NodeState<'_>, events: &mut Vec<Event>) {
         let pairs: BTreeMap<&str, &str> = state.attributes().collect();
         self.attributes.retain(|name, value| pairs.get(name.as_str()) == Some(&value.as_str()));
@@ -299,7 +302,8 @@ impl Node {
             if name == "shutdown" {
                 self.is_leaving = value != "0";
             }
-            let value = Some(value).filter(|value| !value.starts_with("lrm://")).map(str::to_owned);
+            let is_shown = !is_secret(name, value) && value != core_agents::SECRET;
+            let value = is_shown.then(|| value.to_owned());
             events.push(Event::Attribute { node: node.to_owned(), name: name.to_owned(), value });
         }
     }

@@ -3,11 +3,11 @@
 //! Upstream's fencer tells its clients neither the device nor the agent's standard error. Both are only in the delegate's log.
 
 use super::{Sign, shorten};
-use crate::secrets::{mask, parameters_in};
 use core_agents::ExecStatus;
 use core_fencer::Coverage;
 use core_messages::fencer::FenceResult;
 use core_scheduler::Plan;
+use core_secrets::Quoter;
 use core_status::{Input, Status};
 use core_xml::Document;
 use serde::{Deserialize, Serialize};
@@ -98,6 +98,7 @@ pub fn read_agent_runs(log: &str, cib: &Document) -> Vec<Sign> {
         }
     }
 
+    let quoter = Quoter::new(cib);
     let last = runs.iter().skip(runs.len().saturating_sub(RUNS_MAX));
     let describe = |(lines, run): &(Vec<&str>, Run<'_>)| {
         // Agents often end with a hint about their usage.
@@ -105,7 +106,10 @@ pub fn read_agent_runs(log: &str, cib: &Document) -> Vec<Sign> {
         let lines =
             lines.iter().filter(|line| !line.is_empty() && !line.contains("Please use") && !line.contains("DEBUG"));
         let line = lines.clone().rfind(is_error).or(lines.clone().next_back()).unwrap_or(&run.result);
-        let error = (!run.result.starts_with("returned 0")).then(|| redact(line, cib));
+        let error = (!run.result.starts_with("returned 0")).then(|| {
+            let quoted = quoter.quote(run.device, line);
+            to_ascii(quoted.as_deref().unwrap_or(run.result))
+        });
         Sign::FenceAgent { target: shorten(run.target), device: shorten(run.device), error }
     };
     last.map(describe).collect()
@@ -131,11 +135,12 @@ impl Run<'_> {
     }
 }
 
-/// Removes from an agent's message what may be secret. Every local user can read the result on the page.
-fn redact(message: &str, cib: &Document) -> String {
-    // Templates and references can supply a device's parameters, so those of all resources count.
-    let kept = mask(message, parameters_in(cib));
-
-    // Upstream's attribute daemon alters other characters.
-    kept.chars().take(ERROR_MAX).map(|letter| if matches!(letter, ' '..='~') { letter } else { '?' }).collect()
+/// Returns the beginning of a message in printable ASCII. Upstream's attribute daemon alters other characters.
+fn to_ascii(message: &str) -> String {
+    let replace = |letter: char| match letter {
+        ' '..='~' => letter,
+        _ if letter.is_control() => ' ',
+        _ => '?',
+    };
+    message.chars().take(ERROR_MAX).map(replace).collect()
 }

@@ -4,6 +4,7 @@ use super::{Cause, Level, Millis, Origin, Place, fact::shorten};
 use core_agents::{ExecStatus, ocf};
 use core_cib_model::status::OperationEntry;
 use core_messages::controller::TransitionKey;
+use core_secrets::Quoter;
 use core_status::{Task, split_operation_key};
 
 /// Age from which a result is old news, such as one from another partition. The clocks of nodes may differ a little.
@@ -46,7 +47,7 @@ pub struct Operation {
 
 impl Operation {
     /// Reads an entry in the history of a node. One without an exit code counts as failed, as it does for the controller.
-    pub(super) fn read(entry: OperationEntry<'_>, node: &str) -> Option<Operation> {
+    pub(super) fn read(entry: OperationEntry<'_>, node: &str, quoter: &Quoter<'_>) -> Option<Operation> {
         let (resource, task, interval) = split_operation_key(entry.key()?)?;
         let status = ExecStatus::of(entry.status().unwrap_or(0));
         Some(Operation {
@@ -55,7 +56,7 @@ impl Operation {
             task: Task::of(task),
             interval,
             code: (status != ExecStatus::Pending).then(|| entry.code().unwrap_or(-1)),
-            reason: entry.exit_reason().filter(|reason| !reason.is_empty()).map(str::to_owned),
+            reason: quoter.exit_reason(entry),
             status,
             call: entry.call().unwrap_or(-1),
             began: entry.changed_at(),

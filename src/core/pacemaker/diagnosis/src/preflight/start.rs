@@ -6,7 +6,6 @@ use crate::{
     Severity::{self, Critical, Warning},
     Surroundings, Variables,
     readiness::subjects::{configured, read_locations},
-    secrets::cut_at_corosync_key,
 };
 use core_agents::{Class, SECRET};
 use core_cib::Cib;
@@ -14,6 +13,7 @@ use core_cib_model::{rules::limits, values::parse_interval};
 use core_fencer::{Coverage, WATCHDOG_DEVICE, changed_parameters};
 use core_messages::departure::Safeguards;
 use core_scheduler::{Settings, schedule};
+use core_secrets::cut_at_corosync_key;
 use core_status::Status;
 use core_types::{COROSYNC_VERSION, Release, UnknownRelease};
 use core_xml::compare_versions;

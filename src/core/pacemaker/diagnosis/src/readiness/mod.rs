@@ -7,9 +7,10 @@ pub(crate) mod dates;
 pub(crate) mod report;
 pub(crate) mod subjects;
 
-use crate::{Finding, Severity, Surroundings, secrets::is_sensitive};
+use crate::{Finding, Severity, Surroundings};
 use core_fencer::Coverage;
 use core_scheduler::enumerate;
+use core_secrets::may_hold_secret;
 use core_status::{NodeIndex, Role, RscId, Status};
 use dates::{LastRun, fencing_key, run_key};
 use report::{ALSO_WHERE_ACTIVE, CHECKSUM_MARK, NodeReport, Tested};
@@ -137,7 +138,7 @@ impl Reports<'_> {
             let reason = not_run_on(&status[node].name);
             return Evidence { certainty: Certainty::NotTested, reason, at: None, worked_at: None, is_fatal: false };
         };
-        let has_secret = status.parameters(rsc, Some(node)).iter().any(|(name, value)| is_sensitive(name, value));
+        let has_secret = status.parameters(rsc, Some(node)).iter().any(|(name, value)| may_hold_secret(name, value));
         look_up(status, report, key, has_secret)
     }
 

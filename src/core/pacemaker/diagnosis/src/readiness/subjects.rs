@@ -1,13 +1,11 @@
 //! Decides what a node must be ready for, and names each test by a key that changes with its configuration.
 
-use crate::{
-    secrets::is_sensitive,
-    ties::{Graph, outermost, read_ties},
-};
+use crate::ties::{Graph, outermost, read_ties};
 use core_cib_model::values::INFINITY;
 use core_fencer::DeviceQuery;
 use core_messages::fencer::{HistoryEntry, State};
 use core_scheduler_base::placement::{Locations, is_in_effect};
+use core_secrets::may_hold_secret;
 use core_status::{Discovery, NodeIndex, Role, RscFlags, RscId, Status};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
@@ -34,7 +32,7 @@ pub(crate) fn key_of(status: &Status, rsc: RscId, node: NodeIndex, target: Optio
     parts
         .extend([&definition.class, &definition.provider, &definition.agent].into_iter().flatten().map(String::as_str));
     for (name, value) in parameters.iter() {
-        parts.extend([name.as_str(), if is_sensitive(name, value) { "" } else { value }]);
+        parts.extend([name.as_str(), if may_hold_secret(name, value) { "" } else { value }]);
     }
     checksum(parts.join("\0").as_bytes(), KEY_LENGTH)
 }

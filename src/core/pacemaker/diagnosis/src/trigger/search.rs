@@ -12,6 +12,7 @@ use crate::{
 };
 use core_messages::attributes::{FAIL_COUNT, SHUTDOWN_ATTRIBUTE};
 use core_scheduler::{Ground, NodeState, Plan, Story};
+use core_secrets::shown;
 use core_status::{Input, Status};
 use core_xml::Document;
 use std::collections::BTreeMap;
@@ -279,8 +280,8 @@ fn describe_attribute(node: &str, name: &str, old: Option<&str>, new: Option<&st
         (Some(resource), ..) => return (TriggerKind::Failure, format!("{resource} failed on {node}"), false),
         _ if name == SHUTDOWN_ATTRIBUTE => return (TriggerKind::NodeLeft, format!("{node} began to shut down"), true),
         (None, _, None) => "was deleted".to_owned(),
-        (None, None, Some(new)) => format!("was set to {new}"),
-        (None, Some(old), Some(new)) => format!("changed from {old} to {new}"),
+        (None, None, Some(new)) => format!("was set to {}", shown(name, new)),
+        (None, Some(old), Some(new)) => format!("changed from {} to {}", shown(name, old), shown(name, new)),
     };
     (TriggerKind::Attribute, format!("attribute {name} of {node} {change}"), matches!(name, "standby" | "maintenance"))
 }

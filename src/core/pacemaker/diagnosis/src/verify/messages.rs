@@ -1,11 +1,9 @@
 //! Turns the output of agents into reasons that every local user may read.
 
 use super::{AGENT_TIMEOUT_MAX, NoReply, Query, Reply};
-use crate::{
-    readiness::report::Tested,
-    secrets::{is_sensitive, mask},
-};
+use crate::readiness::report::Tested;
 use core_agents::{AgentDescription, reason_in};
+use core_secrets::{mask, may_hold_secret};
 use std::collections::BTreeMap;
 
 /// The reason for a secret that the node lacks.
@@ -61,12 +59,12 @@ pub(super) fn explain(
     }
 
     let mut declared = description.into_iter().flat_map(|description| &description.parameters);
-    let has_secret = parameters.iter().any(|(name, value)| is_sensitive(name, value))
+    let has_secret = parameters.iter().any(|(name, value)| may_hold_secret(name, value))
         || declared.any(|parameter| parameter.is_private && parameters.contains_key(&parameter.name));
     let text = complaint(reply);
 
     // The agent can also have read a secret from a file.
-    if has_secret || text.is_empty() || is_sensitive("", text) {
+    if has_secret || text.is_empty() || may_hold_secret("", text) {
         return summary.to_owned();
     }
     let parameters = parameters.iter().map(|(name, value)| (name.as_str(), value.as_str()));

@@ -10,8 +10,8 @@ use crate::{
         report::Tested,
         subjects::{agent_name, instance_on, is_promotable, role_on},
     },
-    secrets::{is_sensitive, mask},
 };
+use core_secrets::{mask, may_hold_secret};
 use core_status::RscId;
 use std::time::Duration;
 
@@ -41,7 +41,7 @@ fn read_line(site: Site<'_>, rsc: RscId, query: &Query, output: &str) -> String 
     let configured = site.status.parameters(rsc, Some(site.node));
     let secrets = query.variables.iter().filter_map(|(name, value)| {
         let name = str::from_utf8(name).ok()?.strip_prefix("OCF_RESKEY_")?;
-        is_sensitive(name, configured.get(name)?).then(|| (name, String::from_utf8_lossy(value)))
+        may_hold_secret(name, configured.get(name)?).then(|| (name, String::from_utf8_lossy(value)))
     });
     let secrets: Vec<_> = secrets.collect();
 

@@ -2,12 +2,13 @@
 
 use crate::{Setup, after, device, edited, input, transit, verify::fencing};
 use core_diagnosis::journal::{
-    Cause, Entry, Fact, Fall, Journal, Level, Link, Millis, Observation, Origin, Place, Presence, Reason, Sample,
-    Sentry, Sign, downtime_of_kind, read_agent_runs, scheduler_reason,
+    Cause, Entry, Event, Fact, Fall, Finder, Journal, Level, Link, Millis, Observation, Origin, Place, Presence,
+    Reason, Sample, Sentry, Sign, downtime_of_kind, read_agent_runs, scheduler_reason,
 };
 use core_messages::fencer::{HistoryEntry, State};
 use core_scheduler::Events;
 use core_status::Status;
+use core_xml::{Document, Limits};
 
 fn journal_of(entries: impl IntoIterator<Item = Entry>) -> Journal {
     let mut journal = Journal::default();
@@ -111,6 +112,44 @@ fn an_agent_s_error_is_read_from_the_log_without_credentials() {
             [Sign::FenceAgent { target: "n1".to_owned(), device: "power".to_owned(), error }]
         );
     }
+}
+
+#[test]
+fn an_agent_with_a_stored_secret_is_not_quoted() {
+    let cib = Setup { devices: device("power", &[("login", "lrm://")]), ..Setup::shop() }.cib();
+    let log = "pacemaker-fenced [7] (log_action) warning: fence_x[42] stderr: [ ERROR: hidden refused ]
+        pacemaker-fenced [7] (log_async_result) error: Operation 'off' [42] targeting n1 using power returned 1 | call 2";
+    let error = Some("returned 1".to_owned());
+    assert_eq!(
+        read_agent_runs(log, &cib),
+        [Sign::FenceAgent { target: "n1".to_owned(), device: "power".to_owned(), error }]
+    );
+}
+
+#[test]
+fn events_have_no_credentials() {
+    let cib = "<cib><status><node_state id='1' uname='n1' in_ccm='true' crmd='online'>\
+        <transient_attributes><instance_attributes><nvpair name='bmc_password' value='hidden'/></instance_attributes>\
+        </transient_attributes><lrm><lrm_resources><lrm_resource id='db'>ENTRY</lrm_resource></lrm_resources></lrm>\
+        </node_state></status></cib>";
+    let entry = |call: u8| {
+        format!(
+            "<lrm_rsc_op operation_key='db_start_0' call-id='{call}' rc-code='1' op-status='0' exit-reason='hidden was refused'/>"
+        )
+    };
+    let [old, new] = [1, 2].map(|call| {
+        let text =
+            cib.replace("hidden", &format!("hidden{call}")).replace("ENTRY", &entry(call).replace("hidden", "hidden2"));
+        Document::parse(&text, Limits::default()).expect("a CIB")
+    });
+
+    let events = Finder::knowing(&old).events_in(&new, &new);
+    let text = format!("{events:?}");
+    assert!(
+        events.contains(&Event::Attribute { node: "n1".to_owned(), name: "bmc_password".to_owned(), value: None }),
+        "{text}"
+    );
+    assert!(text.contains("<secret> was refused"), "{text}");
 }
 
 #[test]

@@ -10,7 +10,6 @@ mod limits;
 mod mistakes;
 mod preflight;
 mod preview;
-mod secrets;
 mod variables;
 mod verdict;
 mod verify;

@@ -79,7 +79,7 @@ pub(super) fn close() {
 fn log_arguments(arguments: &[String]) {
     static IS_LOGGED: AtomicBool = AtomicBool::new(false);
     if !arguments.is_empty() && !IS_LOGGED.swap(true, Relaxed) {
-        log!(Notice, c"crm_log_args", "Invoked: {}", arguments.join(" "));
+        log!(Notice, c"crm_log_args", "Invoked: {}", core_secrets::hide_in_command(&arguments.join(" ")));
     }
 }
 

@@ -298,7 +298,8 @@ impl<'a> Inquest<'a> {
             cib.attribute(element, if cib.is_named(element, "rule") { "score-attribute" } else { "attribute" })
         });
         let names: BTreeSet<&str> = names.filter(|name| *name != "#uname").collect();
-        names.into_iter().map(|name| (name.to_owned(), self.status[node].attribute(name).map(str::to_owned))).collect()
+        let read = |name| self.status[node].attribute(name).map(|value| core_secrets::shown(name, value).to_owned());
+        names.into_iter().map(|name| (name.to_owned(), read(name))).collect()
     }
 
     /// Returns the tie to the dependent of a colocation. The story goes on with the resource whose own preferences weigh
