@@ -149,6 +149,13 @@ impl Daemon {
         self.with_manager(|manager, system| manager.shut_down(active, system.now));
     }
 
+    /// Keeps restricted users from the files with copies of the CIB, if it enables access rules.
+    pub(crate) fn protect_files(&self) {
+        if self.manager.borrow().has_access_rules() {
+            crate::privacy::close_directories(&self.logger);
+        }
+    }
+
     /// Returns an attribute of the CIB's root element.
     pub(crate) fn cib_attribute(&self, name: &str) -> Option<String> {
         let manager = self.manager.borrow();
@@ -249,6 +256,7 @@ impl Daemon {
 
     /// Requests a write to disk, unless the manager reports its CIB as broken. `operation` is for the log.
     fn request_write(&self, operation: &str) {
+        self.protect_files();
         if self.manager.borrow().broken().is_none() {
             self.disk.request_write(operation);
         }

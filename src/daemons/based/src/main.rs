@@ -9,6 +9,7 @@ mod arguments;
 mod daemon;
 mod disk;
 mod files;
+mod privacy;
 mod remote;
 mod schemas;
 mod startup;
@@ -53,6 +54,7 @@ fn run(options: Options) -> u8 {
 async fn serve(options: Options, environment: &Environment, logger: &Rc<Logger>) -> Result<u8, u8> {
     logger.log(Level::Notice, "main", "Starting Pacemaker CIB manager");
     let daemon = Rc::new(startup::start(options, environment, logger.clone())?);
+    daemon.protect_files();
     open_sockets(&daemon)?;
     let (terminate, pipe) = (SignalListener::new(SIGTERM, logger)?, SignalListener::new(SIGPIPE, logger)?);
     daemon.start_writing();

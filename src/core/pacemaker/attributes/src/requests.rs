@@ -93,23 +93,31 @@ impl Attributes {
             Task::Update | Task::UpdateBoth | Task::UpdateDelay => self.changes_of_request(message).ok()?,
             Task::ClearFailure => self.removals_of(&Failures::of(message)),
             Task::RemovePeer => self.table.changes_of(&self.node_to_remove(message)?),
-            Task::Query | Task::Refresh | Task::Sync | Task::SyncResponse | Task::Flush | Task::Confirm => return None,
+            Task::Query => self.secrets_in_answer(message),
+            Task::Refresh | Task::Sync | Task::SyncResponse | Task::Flush | Task::Confirm => return None,
         };
         let mut pairs = Vec::new();
         for change in &changes {
             let Some(name) = &change.name else { continue };
             let new = Attribute::new(change);
             let attribute = self.table.attribute(name).unwrap_or(&new);
-            // Access rules are about the CIB. But no user may keep the cluster's attributes out of it, or forge a report.
-            if attribute.is_private && !is_used_by_cluster(name) && !name.starts_with(REPORT_PREFIX) {
-                continue;
-            }
+            // A private attribute counts as if it were in the CIB, because agents act on it all the same.
             for host in self.hosts_of(name, change) {
                 let target = Target { id: self.nodes.id_of(&host, true).unwrap_or(host), new_name: None };
                 pairs.push(Pair::new(target, name, attribute, change.value.as_deref(), self.release));
             }
         }
         (!pairs.is_empty()).then(|| cib::try_write(pairs, user))
+    }
+
+    /// Returns a change for each secret value that a query may return. Only who may set such a value may ask for it here.
+    fn secrets_in_answer(&self, query: &Document) -> Vec<Change> {
+        let name = attributes::name_of(query).unwrap_or_default();
+        let values = self.table.attribute(name).into_iter().flat_map(Attribute::values);
+        let secrets = values.filter(|value| value.current().is_some_and(|text| core_secrets::is_secret(name, text)));
+        secrets
+            .map(|value| Change { name: Some(name.to_owned()), host: Some(value.host.clone()), ..Change::default() })
+            .collect()
     }
 
     /// Handles a request of a client that runs as `user`, after its [`Attributes::access_check`]. Returns the reply.

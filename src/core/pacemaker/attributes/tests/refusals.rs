@@ -159,8 +159,32 @@ fn a_request_with_an_invalid_regular_expression_is_refused() {
 }
 
 #[test]
-fn a_private_attribute_needs_no_right_to_write_the_cib() {
+fn a_private_attribute_needs_the_same_right_as_others() {
     let mut group = group_with_users();
-    assert!(request_as(&mut group, "reader", &[private("lsn", Some("5"))]));
-    assert_eq!(group.values("lsn", "n1"), ["5"; 2]);
+    assert!(request_as(&mut group, "operator", &[private("color", Some("5"))]));
+    for value in [Some("6"), None] {
+        assert!(!request_as(&mut group, "reader", &[private("color", value)]));
+        assert!(!request_as(&mut group, "operator", &[private("lsn", value)]));
+    }
+    assert_eq!(group.values("color", "n1"), ["5"; 2]);
+    assert_eq!(group.stored("n1", "color"), None);
+}
+
+#[test]
+fn only_who_may_set_a_secret_value_may_query_it() {
+    let mut group = group_with_users();
+    for (name, value) in [("size", "1"), ("bmc_password", "x"), ("color", "db://u:x@h")] {
+        group.request(1, &update(name, value));
+    }
+
+    let mut may_ask = |user: &str, name: &str| {
+        let mut query = attributes::command(Task::Query, None);
+        query.set_attribute(query.root(), "attr_name", name);
+        group.post_as(0, user, &query)
+    };
+    assert!(may_ask("reader", "size"));
+    assert!(!may_ask("reader", "bmc_password"));
+    assert!(!may_ask("reader", "color"));
+    assert!(may_ask("operator", "color"));
+    assert!(may_ask("root", "bmc_password"));
 }

@@ -4,6 +4,12 @@ use super::{Manager, System, context::RequestContext};
 use core_cib::{Access, CibError, Failure, Options};
 
 impl Manager {
+    /// Returns whether the CIB enables access rules.
+    #[must_use]
+    pub fn has_access_rules(&self) -> bool {
+        self.options.access_rules
+    }
+
     /// Reads the options again if they depend on the time.
     pub(super) fn refresh_options(&mut self, system: System<'_>) {
         if self.options.vary {
@@ -13,9 +19,13 @@ impl Manager {
 
     /// Returns the access rules of a request's user; `None` if none apply.
     pub(super) fn access(&self, context: &RequestContext<'_>) -> Option<Access> {
-        let (user, host) = (context.user, context.system.host);
+        self.access_of(context.user, context.system)
+    }
+
+    /// Returns the access rules of a user; `None` if none apply.
+    pub(super) fn access_of(&self, user: &str, system: System<'_>) -> Option<Access> {
         let needed = self.options.access_rules && Access::is_needed_by(user);
-        needed.then(|| Access::of(self.cib.document(), user, &|group| host.is_in_group(user, group)))
+        needed.then(|| Access::of(self.cib.document(), user, &|group| system.host.is_in_group(user, group)))
     }
 
     /// Checks a local client's request before it is forwarded. Afterwards, upstream's nodes would perform it despite a refusal.

@@ -2,6 +2,7 @@
 
 use super::context::RequestContext;
 use super::route::{self, ReplyTargets, Route, RoutingFields};
+use super::watchers::Earlier;
 use super::{Caller, Channel, Manager, Now, System, messages};
 use core_cib::{
     Access, Answer, CallOptions, Change, Cib, CibError, Failure, Operation, Options, Upgraded, Versioning,
@@ -150,7 +151,7 @@ impl Manager {
         let outcome = if let Some(broken) = self.broken {
             let reason = format!("Refusing requests until the CIB is repaired and pacemaker restarts: {broken}");
             self.log(Level::Error, "cib_process_request", reason);
-            let output = Some(Output::Element(self.cib.document().root()));
+            let output = self.access(context).is_none().then(|| Output::Element(self.cib.document().root()));
             Outcome { output, ..Err(broken).into() }
         } else {
             let outcome = self.perform_operation(context, self.is_privileged(from));
@@ -315,6 +316,7 @@ impl Manager {
         // the changes of an incomplete or different status do not make it newer than that of the other nodes
         let updates =
             (is_whole && has_version && (self.is_from_disk || is_repair)).then(|| self.cib.set_num_updates("0"));
+        let earlier = self.note_sights(context.system);
         let result = perform(&mut self.cib, versioning);
         match (&result, updates) {
             (Ok(_), _) => self.is_from_disk &= !is_whole,
@@ -331,7 +333,7 @@ impl Manager {
                     self.finish_resync(context.request, &before);
                 }
                 self.schedule_digest_check(context.system.now);
-                self.publish_change(context, change, replaced, data);
+                self.publish_change(context, change, replaced, data, &earlier);
                 if transacted.is_some() {
                     self.send_cib_to_old_peers(context);
                 }
@@ -394,7 +396,7 @@ impl Manager {
 
         let text = format!("Action cib_create failed: {} (cde={})", failure.error, failure.error.rc());
         self.log(Level::Warning, "update_results", text);
-        for line in answer.text(answer.root(), Form::Formatted).lines() {
+        for line in core_secrets::hide_in_xml(answer).text(answer.root(), Form::Formatted).lines() {
             self.log(Level::Error, "cib_process_create", format!("CIB Update failures   {line}"));
         }
     }
@@ -407,6 +409,7 @@ impl Manager {
         change: Change,
         replaced: Option<[Option<String>; 3]>,
         data: Option<(&Document, Element)>,
+        earlier: &Earlier,
     ) {
         let mut patch = change.patch;
         if let Some(diff) = &mut patch {
@@ -427,6 +430,7 @@ impl Manager {
         }
         let Some(diff) = patch else { return };
         if !context.options.contains(CallOptions::INHIBIT_NOTIFY) {
+            self.notify_watchers(context, earlier, &diff);
             let message = messages::change(self.cib.document(), context.request, 0, data, &diff);
             self.notify(Notification::Diff, message);
         }
@@ -451,6 +455,7 @@ impl Manager {
         self.log(Level::Info, "cib_replace_notify", text);
         let message = messages::replaced(self.cib.document(), 0, sections);
         self.notify(Notification::Replace, message);
+        self.notify_watchers_of_replacement(sections);
     }
 
     /// Sends the outcome of a request to the local client, the requesting peer, or both. With `DISCARD_REPLY`, only a

@@ -21,6 +21,7 @@ mod route;
 mod sender;
 pub mod startup;
 mod transaction;
+mod watchers;
 
 use core_cib::{Cib, CibError, Options, Schemas};
 use core_cib_model::values::{DateTime, NodeName};
@@ -153,6 +154,8 @@ struct Client {
     accepted: Flags,
     calls: calls::Calls,
     notifications: HashSet<Notification>,
+    /// The user for whom it has subscribed, if access rules can apply to that user.
+    restricted_user: Option<String>,
 }
 
 /// The client and message that a reply belongs to.
@@ -277,7 +280,14 @@ impl Manager {
         };
         self.clients.insert(
             id,
-            Client { identity, name, accepted: Flags::empty(), calls: calls::Calls::default(), notifications },
+            Client {
+                identity,
+                name,
+                accepted: Flags::empty(),
+                calls: calls::Calls::default(),
+                notifications,
+                restricted_user: None,
+            },
         );
     }
 
@@ -391,6 +401,9 @@ impl Manager {
             if on { "on" } else { "off" },
             client.name.as_deref().unwrap_or_default()
         );
+        if let Some(user) = watchers::restricted_user(request) {
+            client.restricted_user = Some(user);
+        }
         let known = event.and_then(Notification::named);
         match known {
             Some(kind) if on => drop(client.notifications.insert(kind)),
@@ -408,16 +421,19 @@ impl Manager {
         }
     }
 
-    /// Sends a notification to all its subscribers.
+    /// Sends a notification to its subscribers, except those to whom access rules apply. See `watchers` for them.
     fn notify(&mut self, kind: Notification, mut message: Document) {
+        let has_rules = self.options.access_rules;
+        let is_meant =
+            |client: &Client| client.notifications.contains(&kind) && !(has_rules && client.restricted_user.is_some());
         let is_daemon = |client: &Client| client.name.as_deref().is_some_and(sender::is_daemon);
-        self.notify_those(|client| client.notifications.contains(&kind) && !is_daemon(client), &message);
+        self.notify_those(|client| is_meant(client) && !is_daemon(client), &message);
 
         // No daemon reads the copy of the request's data, which is as long as the patchset.
         if let Some(copy) = message.child(message.root(), Some(messages::UPDATE)) {
             message.remove(copy);
         }
-        self.notify_those(|client| client.notifications.contains(&kind) && is_daemon(client), &message);
+        self.notify_those(|client| is_meant(client) && is_daemon(client), &message);
     }
 
     fn notify_those(&mut self, is_meant: impl Fn(&Client) -> bool, message: &Document) {

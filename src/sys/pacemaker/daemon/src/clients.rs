@@ -6,6 +6,8 @@ use core_types::Level;
 use core_xml::Document;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt;
 use std::rc::Rc;
 use std::time::Duration;
 use sys_poll::AdmissionGate;
@@ -251,6 +253,10 @@ impl Connections {
     pub(crate) fn receive(&self, id: ClientId, bytes: &mut Vec<u8>) -> Option<Received> {
         let received = self.with_client(id, |client| {
             let received = client.connection.receive(bytes).ok()?;
+            if received == Received::Message && client.connection.stats().requests == 1 && !client.peer.is_privileged {
+                close_to_group(&client.connection);
+            }
+
             // the other parts of the request may be there
             let is_part = received == Received::Message && !client.format.receive(bytes);
             Some(if is_part { Received::Again } else { received })
@@ -272,7 +278,7 @@ impl Connections {
         if self.logger.is_logged(Level::Trace, function) {
             let payload = bytes.get(HEADER_SIZE..).unwrap_or_default();
             let shown = String::from_utf8_lossy(&payload[..payload.len().min(TRACED_MAX)]);
-            let shown = shown.trim_end_matches('\0').replace(char::is_control, " ");
+            let shown = core_secrets::cut_at_values(shown.trim_end_matches('\0')).replace(char::is_control, " ");
             let text = format!("{what} {} bytes (client {}): {shown}", bytes.len(), id.0);
             self.logger.log(Level::Trace, function, &text);
         }
@@ -414,4 +420,10 @@ impl Connections {
             }
         }
     }
+}
+
+/// Keeps the other members of the cluster's group from a connection's shared memory, which will hold what its user may read.
+/// The group's permissions have admitted the client, and it needs them no longer once it has sent a request.
+fn close_to_group(connection: &Connection) {
+    let _ignored = fs::set_permissions(connection.directory(), Permissions::from_mode(0o700)); // it may have been removed
 }

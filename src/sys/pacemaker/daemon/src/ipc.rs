@@ -180,7 +180,9 @@ fn admit<S: Service>(
         handshake.refuse(Errno::EAGAIN as i32);
         return None;
     }
-    let group = sys_os::group_id(GROUP).ok().flatten().filter(|_| hello.uid != 0);
+
+    // The files of privileged clients are their own, because whole CIBs pass through them.
+    let group = if is_privileged() { None } else { sys_os::group_id(GROUP).ok().flatten() };
     let buffer = service.environment().buffer;
     let accept = Accept {
         message_floor: buffer.max(preferred_buffer_size(service)),

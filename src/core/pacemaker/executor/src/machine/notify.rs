@@ -32,7 +32,7 @@ impl Executor {
         }
     }
 
-    /// Logs an operation's result and sends it to all clients, or only to its originator if the request says so
+    /// Logs an operation's result and sends it to all privileged clients, or only to its originator if the request says so
     /// (`send_cmd_complete_notify()`). An unchanged result is not sent if the request only wants changes. `deleted`
     /// means that the resource was unregistered.
     pub(super) fn notify_result(
@@ -105,7 +105,11 @@ impl Executor {
         self.log(level, "log_finished", line);
         match (notice, originator) {
             (None, _) => {}
-            (Some(notice), None) => self.notify_all(notice),
+            (Some(notice), None) => {
+                // A result has the parameters and the agent's output, and the executor knows no ACLs.
+                let allowed = self.clients.iter().filter(|(_, client)| client.name.is_some() && client.privileged);
+                self.notify(allowed.map(|(id, _)| *id).collect(), notice);
+            }
             (Some(notice), Some(originator)) => {
                 let is_connected = self.clients.contains_key(&originator);
                 self.notify(is_connected.then_some(originator).into_iter().collect(), notice);

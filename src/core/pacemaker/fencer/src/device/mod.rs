@@ -262,8 +262,8 @@ impl Device {
         }
     }
 
-    /// Describes the device for the answer to a query: with its limits for a task, or with its parameters if there is
-    /// no task.
+    /// Describes the device for the answer to a query: with its limits if there is a task. Upstream adds the
+    /// parameters otherwise, which no library reads, and which ACLs may deny to the client.
     pub(crate) fn offer(&self, task: Option<Task<'_>>) -> Offer {
         let reboot = task.filter(|task| task.action == "reboot");
         let limits = task.map(|task| {
@@ -280,7 +280,7 @@ impl Device {
             supports: self.features.supports,
             limits: limits.unwrap_or_default(),
             phases: reboot.map(|task| [off(task), on(task)]),
-            parameters: task.is_none().then(|| self.parameters.all().clone()),
+            parameters: None,
         }
     }
 }

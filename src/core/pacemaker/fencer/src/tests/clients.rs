@@ -110,3 +110,14 @@ fn two_waiting_requests_of_one_client_get_their_own_replies() {
     let requests: Vec<_> = sim.received.iter().map(|received| received.request).collect();
     assert_eq!(requests, [Some(quick), Some(slow)]);
 }
+
+#[test]
+fn the_list_of_devices_has_no_parameters() {
+    let mut sim = Simulation::new();
+    sim.add("power", &[("login", "hidden")]);
+    sim.send(ONE, Request::Query { target: None }, Options::SYNCHRONOUS, 20);
+
+    let list = sim.received.last().expect("a reply").text();
+    assert!(list.contains("id=\"power\""), "{list}");
+    assert!(!list.contains("hidden"), "{list}");
+}

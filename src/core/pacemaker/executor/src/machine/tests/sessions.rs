@@ -427,3 +427,15 @@ fn a_monitor_that_is_requested_again_gets_the_new_parameters_and_timeout() {
     assert!(process.invocation.environment.iter().any(|(name, value)| name == "OCF_RESKEY_port" && value == "443"));
     assert_eq!(process.killed, None);
 }
+
+#[test]
+fn unprivileged_clients_get_no_results() {
+    let mut sim = Simulation::ready();
+    sim.connect(OTHER, false);
+    let resource = "lrmd_rsc_id=\"r\" lrmd_rsc_action=\"start\"><attributes pin=\"hidden\"/></lrmd_rsc>";
+    sim.request(ONE, "lrmd_rsc_exec", "", resource);
+    sim.exit("start", 0);
+
+    let informed: Vec<_> = sim.received.iter().filter(|(_, text)| text.contains("hidden")).map(|(to, _)| *to).collect();
+    assert_eq!(informed, [ONE]);
+}
