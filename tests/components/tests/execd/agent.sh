@@ -11,7 +11,8 @@ both) echo one; echo two >&2 ;;
 no-newline) printf nothing-more ;;
 beyond-ascii) printf 'caf\303\251\n' ;;
 long) head -c 300000 /dev/zero | tr '\0' x; echo ;;
-environment) env | sort ;;
+# Systole's executor would hide a secret that is printed as it is.
+environment) env | sort | sed 's/a secret/A SECRET/' ;;
 around) pwd; umask; cat /proc/self/comm; readlink /proc/self/fd/0 ;;
 term) kill -TERM $$ ;;
 segv) kill -SEGV $$ ;;

@@ -1,5 +1,6 @@
 //! Looks for secrets in what the real daemons write and share. All of them begin with `Zq`. Skipped without root or Debian's packages.
 
+use std::process::Stdio;
 use testkit::{
     host::Host,
     library::path_of,
@@ -24,7 +25,8 @@ fn host() -> Option<Host> {
 
 /// Starts a CIB manager without a cluster.
 fn start_manager(host: &Host) -> Running {
-    let mut manager = Running::start(host, path_of("pacemaker-based"), &["-s", "-w"]);
+    let mut manager =
+        Running::spawn(host, path_of("pacemaker-based"), &["-s", "-w"], Stdio::null()).expect("a process");
     manager.await_socket(host, "cib_shm");
     manager
 }
@@ -54,7 +56,7 @@ fn acls_close_the_directories_with_copies_of_the_cib() {
 
     // An upgrade of a package can open them again.
     wait_until("a stored CIB", || shell(&host, "grep -q enable-acl /var/lib/pacemaker/cib/cib.xml").success());
-    manager.terminate(&host, "pacemaker-based");
+    assert!(manager.terminate(&host, "pacemaker-based").success());
     pacemaker::prepare(&host, open).expect("directories");
     let _manager = start_manager(&host);
     assert_eq!(count_open(), 0);
@@ -86,7 +88,7 @@ fn the_fencer_hides_what_an_agent_repeats() {
     fencer.await_socket(&host, "stonith-ng");
 
     let register = "stonith_admin -R power -a fence_legacy -o passwd=Zq-plain -o login=lrm:// -o pcmk_host_list=n2";
-    shell(&host, &format!("{register}; stonith_admin --fence n2 --timeout 5"));
+    assert!(!shell(&host, &format!("{register}; stonith_admin --fence n2 --timeout 5")).success());
     wait_until("the agent's output", || shell(&host, "grep -q 'log_async_result.*refused' /run/log").success());
     let log = shell(&host, "cat /run/log").stdout;
     assert!(log.contains("stderr: [ refused **** ]"), "{log}");

@@ -94,7 +94,7 @@ fn offers_describe_what_may_replace_a_reboot() {
     assert!(own.limits.disallowed && own.phases.is_some_and(|phases| phases.iter().all(|phase| phase.disallowed)));
     let off = device.offer(Some(task("off", "me")));
     assert!(!off.limits.disallowed && off.phases.is_none() && off.parameters.is_none());
-    assert_eq!(device.offer(None).parameters.map(|all| all.len()), Some(3));
+    assert_eq!(device.offer(None).parameters, None);
 }
 
 #[test]
