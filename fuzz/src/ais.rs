@@ -93,7 +93,7 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         for (offset, flips) in (0..40).map(|place| (13 * place, u8::from(place > 0))) {
             let split =
                 before.iter().fold(Writer::new(), call).and(step::REGROUP, 0, 4, b"").and(step::SETTLE, 0, 1, b"");
-            let reported = (0..4)
+            let reported = (0..5)
                 .fold(split.and(step::REGROUP, 0, 0, b""), |stream, _| stream.and(step::EXCHANGE, 0, 0, &[0; 100]));
             let merged = reported.and(step::EXCHANGE, 0, offset, &[flips; 2]).and(step::SETTLE, 0, 1, b"");
             seeds.push(after.iter().fold(merged, call).and(step::RESTART, 1, 0, b"").and(step::SETTLE, 0, 60, b"").0);

@@ -171,9 +171,9 @@ SaAisErrorT saLckLimitGet(SaLckHandleT handle,
  * Waits for a lock. The caller has it only if the call succeeds and `status` is SA_LCK_LOCK_GRANTED.
  *
  * The holders that the request waits for get `signal` in their waiter callback. A node without quorum grants
- * nothing and loses its locks, but its programs run on: a lock protects shared storage only together with fencing.
+ * nothing and loses its locks. All calls of their holders, also saLckDispatch(), then return SA_AIS_ERR_LIBRARY; see aisd(8).
  *
- * SA_AIS_ERR_BAD_HANDLE: the resource is closed, or had a lock when its node lost quorum.
+ * SA_AIS_ERR_BAD_HANDLE: the resource is closed.
  * SA_AIS_ERR_TIMEOUT: the lock was not granted in time, and the request has ended.
  */
 SaAisErrorT saLckResourceLock(SaLckResourceHandleT resource,

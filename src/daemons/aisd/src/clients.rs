@@ -40,6 +40,8 @@ enum End {
     Unread,
     #[error("it does not dispatch its callbacks")]
     Undispatched,
+    #[error("it has lost a lock")]
+    Revoked,
     #[error("it has not opened a session")]
     Silent,
 }
@@ -248,6 +250,18 @@ impl Clients<'_> {
     pub(crate) fn evict(&mut self, session: SessionId) {
         if let Some(session) = self.sessions.get(&session) {
             self.end(session.calls, &End::Undispatched);
+        }
+    }
+
+    /// Ends a session and all others of its process.
+    pub(crate) fn revoke(&mut self, id: SessionId) {
+        let Some(&Session { pid, calls, .. }) = self.sessions.get(&id) else { return };
+        self.end(calls, &End::Revoked);
+
+        // all processes outside this daemon's PID namespace have the id 0
+        let others = self.sessions.values().filter(|session| pid != 0 && session.pid == pid);
+        for calls in others.map(|session| session.calls).collect::<Vec<_>>() {
+            self.end(calls, &End::Revoked);
         }
     }
 

@@ -1,11 +1,12 @@
 //! The connections to corosync: the group, quorum, and the map with names, addresses and permitted users.
 
 use crate::system::now;
-use core_ais_engine::{GROUP, Host, PIECE_MAX, Quorum, Server, Stamp};
-use core_ais_messages::{Error, Name};
+use core_ais_engine::{GROUP, Host, PIECE_MAX, Quorum, Server, Settings, Stamp};
+use core_ais_messages::{Error, Name, Time};
 use core_types::{CsError, mar::track};
 use corosync_client::cmap::{Cmap, GET_MAX};
-use corosync_client::cpg::{Cpg, Event, FLAG_INITIAL_TOTEM_CONF, GroupName};
+use corosync_client::cpg::{Cpg, Event, FLAG_INITIAL_TOTEM_CONF, GroupName, reason};
+use corosync_client::votequorum::{Votequorum, info};
 use corosync_client::{Dispatch, EventSource, quorum};
 use std::os::fd::{AsFd, BorrowedFd};
 use std::time::{Duration, Instant};
@@ -13,12 +14,19 @@ use std::time::{Duration, Instant};
 /// Time for which each step of the start waits for corosync.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 const START_POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// Time for which corosync's settings count as current.
+const SETTINGS_LIFETIME: Duration = Duration::from_secs(1);
+const MILLISECOND: Time = 1_000_000;
 
 /// The local corosync.
 pub(crate) struct Corosync {
     group: Cpg,
     quorum: quorum::Quorum,
     map: Cmap<()>,
+    /// `None` without a quorum provider.
+    votes: Option<Votequorum>,
+    /// `None` if the settings must be read again.
+    settings_read: Option<Instant>,
     has_ring: bool,
     /// A message that corosync had no room for.
     refused: Option<Vec<u8>>,
@@ -67,7 +75,8 @@ impl Corosync {
             return Err(CsError::Security);
         }
         let quorum = patiently(|| quorum::Quorum::connect_with_model(quorum::Model::V0))?;
-        Ok(Corosync { group, quorum, map, has_ring: false, refused: None })
+        let votes = quorum.has_provider().then(|| patiently(Votequorum::connect)).transpose()?;
+        Ok(Corosync { group, quorum, map, votes, settings_read: None, has_ring: false, refused: None })
     }
 
     pub(crate) fn node(&self) -> Result<u32, CsError> {
@@ -79,8 +88,30 @@ impl Corosync {
         self.map.text("system.sched_rr").is_none_or(|text| text == "yes")
     }
 
+    fn read_settings(&self) -> Result<Settings, CsError> {
+        let timer = |name| self.map.number(&format!("runtime.config.totem.{name}")).ok_or(CsError::TryAgain);
+        let milliseconds = Time::try_from(timer("token")?.saturating_add(timer("consensus")?)).unwrap_or(Time::MAX);
+
+        // with one expected vote, the administrator has said that the peer is down
+        let votes = self.votes.as_ref().map(|votes| votes.info(0)).transpose()?;
+        let is_pair = votes.is_some_and(|votes| votes.flags & info::TWONODE != 0 && votes.highest_expected > 1);
+
+        Ok(Settings { stall: milliseconds.saturating_mul(MILLISECOND), is_pair })
+    }
+
+    /// Passes corosync's settings to the server, unless it has just got them. While corosync is busy, the old ones stay.
+    pub(crate) fn refresh_settings(&mut self, server: &mut Server) {
+        if self.settings_read.is_none_or(|time| time.elapsed() >= SETTINGS_LIFETIME)
+            && let Ok(settings) = self.read_settings()
+        {
+            self.settings_read = Some(Instant::now());
+            server.handle_settings(settings);
+        }
+    }
+
     /// Joins the group, and returns when the server knows the ring.
     pub(crate) fn join(&mut self, server: &mut Server) -> Result<(), CsError> {
+        server.handle_settings(patiently(|| self.read_settings())?);
         if self.quorum.has_provider() {
             patiently(|| self.quorum.track_start(track::CHANGES))?;
         } else {
@@ -105,14 +136,21 @@ impl Corosync {
     pub(crate) fn receive(&mut self, server: &mut Server) -> Result<(), CsError> {
         next(&self.group, |event| match event {
             Event::Message { nodeid, bytes, .. } => server.handle_packet(nodeid, &bytes, now()),
-            Event::Change { members, .. } => {
-                server.handle_group(members.iter().map(|member| member.nodeid).collect());
+            Event::Change { members, left, .. } => {
+                server.handle_group(members.iter().map(|member| member.nodeid).collect(), now());
+                for exited in left.iter().filter(|member| [reason::LEAVE, reason::PROCDOWN].contains(&member.reason)) {
+                    server.handle_exit(exited.nodeid);
+                }
             }
             Event::Ring { ring, members } => {
                 self.has_ring = true;
+                self.settings_read = None;
                 server.handle_ring(ring.seq, describe(&self.map, &members));
             }
-        })
+        })?;
+
+        self.refresh_settings(server);
+        Ok(())
     }
 
     /// Passes the next news about quorum to the server, if there are any.

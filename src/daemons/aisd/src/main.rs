@@ -1,4 +1,4 @@
-//! The daemon of the AIS services. It connects `core-ais-engine` to corosync, to its clients and to the clocks.
+//! The daemon of the AIS services. It connects `core-ais-engine` to corosync, to Pacemaker's fencer, to its clients and to the clocks.
 //!
 //! Counterpart: `aisexec` (openais 1.1.4). It keeps nothing on disk and needs no orderly end: the other nodes see it leave
 //! the group. Each call passes this loop twice, so it waits in epoll itself and has no runtime.
@@ -6,6 +6,7 @@
 
 mod clients;
 mod corosync;
+mod pacemaker;
 mod system;
 
 use clap::Parser;
@@ -16,6 +17,7 @@ use core_types::{CsError, Level};
 use corosync::Corosync;
 use nix::errno::Errno;
 use nix::sys::epoll::{Epoll, EpollCreateFlags, EpollEvent, EpollFlags};
+use pacemaker::Pacemaker;
 use std::convert::Infallible;
 use std::process::ExitCode;
 use sys_os::{LockError, LockFile};
@@ -34,6 +36,7 @@ const RETRY_DELAY: Time = 2;
 const GROUP: u64 = u64::MAX;
 const QUORUM: u64 = GROUP - 1;
 const LISTENER: u64 = GROUP - 2;
+const FENCING: u64 = GROUP - 3;
 
 /// Provides checkpoints, events, locks, message queues, membership and components to programs that use the AIS libraries
 ///
@@ -53,6 +56,8 @@ enum Failure {
     Listen(std::io::Error),
     #[error("No connection to corosync ({0}); start corosync, and then aisd")]
     Corosync(#[from] CsError),
+    #[error("Cannot start a thread: {0}")]
+    Thread(std::io::Error),
     #[error("Cannot wait for events: {0}")]
     Poll(#[from] Errno),
 }
@@ -70,6 +75,8 @@ fn run() -> Result<Infallible, Failure> {
         LockError::AlreadyRunning => Failure::AlreadyRunning,
         _ => Failure::PidFile,
     })?;
+    // its thread must not inherit the real-time priority
+    let mut pacemaker = Pacemaker::start().map_err(Failure::Thread)?;
     let mut corosync = Corosync::connect()?;
     if corosync.is_real_time()
         && let Err(errno) = sys_os::round_robin(PRIORITY)
@@ -82,7 +89,12 @@ fn run() -> Result<Infallible, Failure> {
     corosync.join(&mut server)?;
     let epoll = Epoll::new(EpollCreateFlags::EPOLL_CLOEXEC)?;
     let mut clients = Clients::listen(&epoll).map_err(Failure::Listen)?;
-    for (fd, token) in [(corosync.group_fd(), GROUP), (corosync.quorum_fd(), QUORUM), (clients.fd(), LISTENER)] {
+    for (fd, token) in [
+        (corosync.group_fd(), GROUP),
+        (corosync.quorum_fd(), QUORUM),
+        (clients.fd(), LISTENER),
+        (pacemaker.fd(), FENCING),
+    ] {
         epoll.add(fd, EpollEvent::new(EpollFlags::EPOLLIN, token))?;
     }
     sys_os::notify_ready();
@@ -90,6 +102,7 @@ fn run() -> Result<Infallible, Failure> {
     loop {
         clients.close_silent(&mut server);
         carry_out(&mut server, &mut clients);
+        pacemaker.ask(&server);
         let time = now();
         let longest = if corosync.send(&mut server, time)? { SLEEP_MAX } else { RETRY_DELAY };
         let left = server.deadline(time).saturating_sub(time.steady).saturating_add(MILLISECOND - 1) / MILLISECOND;
@@ -104,6 +117,10 @@ fn run() -> Result<Infallible, Failure> {
             match event.data() {
                 GROUP => corosync.receive(&mut server)?,
                 QUORUM => corosync.receive_quorum(&mut server)?,
+                FENCING => {
+                    corosync.refresh_settings(&mut server);
+                    pacemaker.receive(&mut server);
+                }
                 LISTENER => clients.accept(|user, group| corosync.admit(user, group)),
                 client => clients.serve(client, &mut server),
             }
@@ -120,6 +137,7 @@ fn carry_out(server: &mut Server, clients: &mut Clients) {
                 Action::Answer(session, answer) => clients.answer(session, &answer),
                 Action::Ring(session) => clients.ring(session),
                 Action::Evict(session) => clients.evict(session),
+                Action::Revoke(session) => clients.revoke(session),
                 Action::Notice(line) => log(Level::Notice, &line),
                 Action::Warning(line) => log(Level::Warning, &line),
             }

@@ -9,13 +9,13 @@ use std::collections::{BTreeMap, BTreeSet};
 pub enum Rule {
     /// Synchronized daemons have equal states after each message.
     EqualReplicas,
-    /// No acknowledged write of the winning side is lost.
+    /// No acknowledged write of a quorate side is lost, even if its node was cut off at that moment.
     WritesLast,
     /// The winning side receives each of its acknowledged messages exactly once.
     MessagesArriveOnce,
-    /// Only a quorate partition grants locks, and accepts or hands out messages.
+    /// Only a quorate partition grants locks, accepts writes, and accepts or hands out messages.
     Quorum,
-    /// No lock is granted while a conflicting one is valid.
+    /// No program gets a lock while another one has a conflicting lock, and has not been told of its loss.
     NoConflict,
     /// Each call gets an answer that fits it, and no lock or queue stays taken by a program that has ended.
     Answers,
@@ -35,7 +35,6 @@ pub(crate) enum Fact {
     Sent(u64),
     Received(u64),
     Granted(u64, Mode),
-    /// The release has succeeded, so the lock was valid until then.
     Released(u64),
 }
 
@@ -46,9 +45,11 @@ pub(crate) struct Judge {
     states: BTreeMap<u64, Vec<u8>>,
     /// Programs that were killed while they took a message.
     killed_receivers: usize,
+    /// The first two locks that were held together.
+    conflict: Option<String>,
 }
 
-/// Returns whether a message belongs to the winning side's history: it went to a whole partition that must win, and each
+/// Returns whether a message belongs to the winning side's history: it went to a partition that must win, and each
 /// later one had a daemon that knew of it. Nothing is on disk, so a majority of restarted daemons does not.
 fn must_last(place: Place, views: &[View]) -> bool {
     let mut heirs = views[place.view].members.clone();
@@ -59,7 +60,12 @@ fn must_last(place: Place, views: &[View]) -> bool {
             return false;
         }
     }
-    place.is_for_all && views[place.view].must_win
+    views[place.view].must_win
+}
+
+/// Returns whether a fact must last. Only the receipt of a message is reported before the other nodes know of it.
+fn is_binding(fact: Fact, place: Place, views: &[View]) -> bool {
+    must_last(place, views) && (place.is_for_all || !matches!(fact, Fact::Received(_)))
 }
 
 impl Judge {
@@ -91,15 +97,12 @@ impl Judge {
         self.facts.iter().filter(move |(fact, _)| *fact == wanted).map(|(_, place)| *place)
     }
 
-    /// Returns whether another lock that conflicts with this one was valid at a place. A newcomer has its own locks.
-    fn has_rival(&self, lock: u64, mode: Mode, place: Place, views: &[View]) -> bool {
-        self.facts.iter().any(|(fact, since)| {
-            matches!(*fact, Fact::Granted(other, held) if other != lock
-                && since.number <= place.number
-                && (views[since.view].must_win || self.places_of(Fact::Released(other)).any(|end| views[end.view].must_win))
-                && [mode, held].contains(&Mode::Exclusive)
-                && self.places_of(Fact::Released(other)).any(|end| end.number > place.number))
-        })
+    /// Checks a grant against a lock that another program still believes it has. A side that must lose has its own locks.
+    pub(crate) fn compare_locks(&mut self, granted: (Mode, Place), held: (Mode, Place), views: &[View]) {
+        let is_conflict = [granted.0, held.0].contains(&Mode::Exclusive);
+        if is_conflict && must_last(granted.1, views) && must_last(held.1, views) {
+            self.conflict.get_or_insert_with(|| format!("{granted:?} beside {held:?}"));
+        }
     }
 
     /// Checks all facts. `found` has the writes and messages that the healed cluster holds at the end.
@@ -108,11 +111,11 @@ impl Judge {
         let mut missing = 0;
         for &(fact, place) in &self.facts {
             let (kind, rule, holds) = match fact {
-                _ if !must_last(place, views) => (
-                    "answers on other sides",
-                    Rule::Quorum,
-                    views[place.view].is_quorate || matches!(fact, Fact::Written(_)),
-                ),
+                // it may have waited behind another answer
+                Fact::Released(_) => continue,
+                _ if !is_binding(fact, place, views) => {
+                    ("answers on other sides", Rule::Quorum, views[place.view].is_quorate)
+                }
                 Fact::Written(number) => ("writes", Rule::WritesLast, found.contains(&number)),
                 Fact::Sent(number) => {
                     missing += usize::from(
@@ -121,19 +124,16 @@ impl Judge {
                     ("sent messages", Rule::MessagesArriveOnce, missing <= self.killed_receivers)
                 }
                 Fact::Received(number) => {
-                    let times = self.places_of(fact).filter(|place| must_last(*place, views)).count();
+                    let times = self.places_of(fact).filter(|place| is_binding(fact, *place, views)).count();
                     ("received messages", Rule::MessagesArriveOnce, times == 1 && !found.contains(&number))
                 }
-                Fact::Granted(lock, mode) => {
-                    ("granted locks", Rule::NoConflict, !self.has_rival(lock, mode, place, views))
-                }
-                Fact::Released(_) => continue,
+                Fact::Granted(..) => ("granted locks", Rule::NoConflict, true),
             };
             if !holds {
                 return Err(Violation(rule, format!("{fact:?} at {place:?}")));
             }
             *counts.entry(kind).or_default() += 1;
         }
-        Ok(counts)
+        self.conflict.clone().map_or(Ok(counts), |conflict| Err(Violation(Rule::NoConflict, conflict)))
     }
 }

@@ -8,5 +8,5 @@ pub mod requests;
 mod run;
 
 pub use judge::{Counts, Rule, Violation};
-pub use network::{Client, Network, SECOND, Votes};
+pub use network::{Client, LEASE, Network, SECOND, Votes};
 pub use run::{Flaw, run};

@@ -3,13 +3,16 @@
 //! Each daemon reads its events at its own pace, and those about quorum separately. When a ring breaks, a message that is
 //! under way reaches only its sender's side, or is delivered in the next ring. The nodes' clocks differ by hours.
 
-use core_ais_engine::{Action, Host, Identity, Process, Quorum, Server, Stamp};
+use core_ais_engine::{Action, Fencing, Host, Identity, Process, Quorum, Server, Settings, Stamp};
 use core_ais_messages::{Call, CallId, Event, Mode, Outcome, Reply, Request, SessionId, Time};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 
 /// One second.
 pub const SECOND: Time = 1_000_000_000;
+
+/// The time for which a node keeps its locks without a quorate ring.
+pub const LEASE: Time = 6 * SECOND;
 
 /// One run of a daemon.
 pub(crate) type Incarnation = u64;
@@ -45,6 +48,7 @@ pub(crate) struct Place {
 enum Input {
     Packet(u32, Rc<Vec<u8>>, Place),
     Group(BTreeSet<u32>),
+    Exit(u32),
     Ring(u64, BTreeSet<u32>),
 }
 
@@ -55,6 +59,10 @@ struct Daemon {
     inputs: VecDeque<Input>,
     quorum: VecDeque<Quorum>,
     unordered: VecDeque<Vec<u8>>,
+    /// The last message after which it was synchronized.
+    place: Option<Place>,
+    /// The sessions that it has ended because they had lost a lock.
+    revoked: BTreeSet<SessionId>,
 }
 
 /// corosync's rule for quorum.
@@ -85,6 +93,12 @@ pub struct Network {
     /// The node that has booted, and has not met the others yet.
     newcomer: Option<usize>,
     is_always_quorate: bool,
+    /// Whether Pacemaker is going to fence lost nodes.
+    has_fencing: bool,
+    /// The time of day of each node's last fencing.
+    fenced: BTreeMap<u32, Time>,
+    /// The node whose Corosync hangs, so that its daemon learns nothing.
+    hung: Option<usize>,
     answers: BTreeMap<CallId, (Outcome, Option<Place>)>,
     /// The actions other than answers.
     pub log: Vec<Action>,
@@ -155,9 +169,10 @@ impl Network {
     /// Starts a daemon. For it, each process exists and has no children.
     pub fn start(&mut self, node: usize) {
         let incarnation = self.count();
-        let server = Server::new(Identity { node: id(node), incarnation, boot_time: 0 }, |pid, _| {
+        let mut server = Server::new(Identity { node: id(node), incarnation, boot_time: 0 }, |pid, _| {
             vec![Process { pid, start: 0 }]
         });
+        server.handle_settings(Settings { stall: LEASE / 3 * 2, is_pair: self.votes == Votes::TwoNode });
         self.daemons.insert(
             node,
             Daemon {
@@ -167,6 +182,8 @@ impl Network {
                 inputs: VecDeque::new(),
                 quorum: VecDeque::new(),
                 unordered: VecDeque::new(),
+                place: None,
+                revoked: BTreeSet::new(),
             },
         );
         self.announce_view(node);
@@ -177,12 +194,46 @@ impl Network {
     pub fn kill(&mut self, node: usize) {
         self.daemons.remove(&node);
         self.announce_view(node);
+        for member in self.group_of(node) {
+            self.daemon(member).inputs.push_back(Input::Exit(id(node)));
+        }
     }
 
-    /// Cuts a node's power. Its next daemon finds a ring of its own, until the next [`Network::regroup`] joins it to others.
+    /// Lets Pacemaker expect to fence each lost node.
+    pub fn enable_fencing(&mut self) {
+        self.has_fencing = true;
+    }
+
+    /// Records a node's fencing in Pacemaker's history.
+    pub fn confirm_fencing(&mut self, node: usize) {
+        self.fenced.insert(id(node), self.now(node).wall);
+    }
+
+    /// Lets a node's Corosync hang, or with `None` continue.
+    pub fn hang(&mut self, node: Option<usize>) {
+        self.hung = node;
+    }
+
+    /// Returns whether a session was ended because it had lost a lock.
+    pub fn is_revoked(&self, client: Client) -> bool {
+        self.daemons.get(&client.node).is_some_and(|daemon| daemon.revoked.contains(&client.session))
+    }
+
+    /// Returns whether a daemon has yet to read the end of a round that others have completed, before the view `current`.
+    pub(crate) fn is_behind(&self, node: usize, current: usize) -> bool {
+        let Daemon { inputs, incarnation, .. } = &self.daemons[&node];
+        inputs.iter().any(|input| {
+            let Input::Packet(_, _, Place { view, .. }) = input else { return false };
+            let synchronized = &self.views[*view].synchronized;
+            *view < current && !synchronized.is_empty() && !synchronized.contains(incarnation)
+        })
+    }
+
+    /// Fences a node. Its next daemon finds a ring of its own, until the next [`Network::regroup`] joins it to others.
     pub fn power_off(&mut self, node: usize) {
         self.daemons.remove(&node);
         self.newcomer = Some(node);
+        self.confirm_fencing(node);
         let sides: Vec<u64> = (0..self.rings.len()).map(|other| u64::from(other == node)).collect();
         self.regroup(&sides, 0);
         // the number of a ring says nothing about a ring that has never met it
@@ -247,7 +298,9 @@ impl Network {
 
     /// Gives a node's next message its place. Returns whether it had one.
     pub fn order(&mut self, node: usize) -> bool {
-        self.next_packet(node).is_some() && self.order_for(node, &self.group_of(node)).is_some()
+        self.hung != Some(node)
+            && self.next_packet(node).is_some()
+            && self.order_for(node, &self.group_of(node)).is_some()
     }
 
     fn order_for(&mut self, node: usize, receivers: &[usize]) -> Option<()> {
@@ -266,7 +319,8 @@ impl Network {
         let Daemon { server, inputs, incarnation, .. } = self.daemons.get_mut(&node)?;
         let mut reached = None;
         match inputs.pop_front()? {
-            Input::Group(members) => server.handle_group(members),
+            Input::Group(members) => server.handle_group(members, now),
+            Input::Exit(node) => server.handle_exit(node),
             Input::Ring(ring, nodes) => {
                 server.handle_ring(ring, nodes.into_iter().map(|id| Host { id, ..Host::default() }).collect());
             }
@@ -292,23 +346,37 @@ impl Network {
 
     fn collect(&mut self, node: usize, place: Option<Place>) {
         let now = self.now(node);
-        let Some(Daemon { server, unordered, .. }) = self.daemons.get_mut(&node) else { return };
+        let Some(Daemon { server, unordered, place: last, revoked, .. }) = self.daemons.get_mut(&node) else { return };
+        let mut place = place;
+        *last = place.or(*last);
+        for lost in server.awaited_nodes() {
+            let last_success = self.fenced.get(&lost).copied();
+            server.handle_fencing(lost, Fencing { last_success, is_expected: self.has_fencing });
+            // the news can release answers that have waited since the last message
+            place = *last;
+        }
+
         server.tick(now);
-        unordered.extend(std::iter::from_fn(|| server.take_packet(self.piece_max, now)));
         for action in server.take_actions() {
             match action {
                 Action::Answer(_, answer) => assert!(
                     self.answers.insert(answer.id, (answer.outcome, place)).is_none(),
                     "a call is answered twice"
                 ),
+                Action::Revoke(session) => {
+                    revoked.insert(session);
+                    server.close_session(session);
+                }
                 other => self.log.push(other),
             }
         }
+        unordered.extend(std::iter::from_fn(|| server.take_packet(self.piece_max, now)));
     }
 
     /// Lets all daemons read all their events.
     pub fn deliver_all(&mut self) {
-        for node in 0..self.rings.len() {
+        let hung = self.hung;
+        for node in (0..self.rings.len()).filter(|node| hung != Some(*node)) {
             while self.daemons.get(&node).is_some_and(|daemon| daemon.inputs.len() + daemon.quorum.len() > 0) {
                 self.deliver_quorum(node);
                 self.deliver(node);
@@ -328,6 +396,14 @@ impl Network {
     pub fn advance(&mut self, time: Time) {
         self.time += time;
         (0..self.rings.len()).for_each(|node| self.collect(node, None));
+    }
+
+    /// Lets time pass in steps, and settles after each.
+    pub fn wait(&mut self, time: Time) {
+        for _ in 0..time / (SECOND / 2) {
+            self.advance(SECOND / 2);
+            self.settle();
+        }
     }
 
     /// Moves the time of day.

@@ -82,7 +82,7 @@ pub(crate) fn learn(purpose: Purpose, outcome: Outcome) -> Result<Lesson, Violat
         | (Open, Err(Error::Busy | Error::TryAgain))
         | (Receive, Err(Error::BadHandle | Error::TryAgain))
         | (Establish(Fact::Sent(_)), Err(Error::NotExist | Error::TryAgain))
-        | (Establish(Fact::Granted(..)), Err(Error::TryAgain))
+        | (Establish(Fact::Granted(..) | Fact::Written(_)), Err(Error::TryAgain))
         | (Establish(Fact::Released(_)), Err(Error::BadHandle)) => Lesson::GiveUp,
         (_, outcome) => return Err(Violation(Rule::Answers, format!("{purpose:?} got {outcome:?}"))),
     })

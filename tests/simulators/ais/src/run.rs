@@ -1,7 +1,7 @@
 //! One seed: programs and faults at random, then a healed cluster in which all programs must end, then the verdict.
 
 use crate::judge::{Counts, Fact, Judge, Rule, Violation};
-use crate::network::{Client, Network, SECOND, Votes};
+use crate::network::{Client, Network, Place, SECOND, Votes};
 use crate::program::{self, Lesson, Purpose, SHARED};
 use crate::requests::{self, EXCLUSIVE, HANDLE};
 use core_ais_messages::{CallId, Mode, Reply, Request, Time, lck};
@@ -37,6 +37,8 @@ struct Program {
     client: Client,
     script: VecDeque<(Purpose, Request)>,
     call: Option<(CallId, Purpose)>,
+    /// The lock that it was granted, until it asks for the release.
+    lock: Option<(lck::Mode, Place)>,
 }
 
 struct Run {
@@ -105,10 +107,17 @@ impl Run {
             4..8 if program < self.programs.len() => self.kill(program)?,
             8..20 => self.network.advance(SECOND / 5),
             20..90 => self.network.deliver_quorum(node),
+            // holders take their time, so that faults and rivals meet them
+            110..250 if self.programs.get(program).is_some_and(|program| program.lock.is_some()) => {}
             90..250 if program < self.programs.len() => self.turn(program)?,
             90..250 if is_running => {
                 let client = self.network.connect(node);
-                self.programs.push(Program { client, script: program::script(&mut self.random), call: None });
+                self.programs.push(Program {
+                    client,
+                    script: program::script(&mut self.random),
+                    call: None,
+                    lock: None,
+                });
             }
             250..450 => drop(self.network.order(node)),
             _ => {
@@ -177,7 +186,14 @@ impl Run {
 
     /// Lets a program read its answer, if that has come.
     fn read_answer(&mut self, index: usize) -> Result<(), Violation> {
-        let Some((call, purpose)) = self.programs[index].call else { return Ok(()) };
+        let program = &mut self.programs[index];
+        if self.network.is_revoked(program.client) {
+            program.script.clear();
+            program.call = None;
+            *self.counts.entry("revoked locks").or_default() += 1;
+        }
+
+        let Some((call, purpose)) = program.call else { return Ok(()) };
         let Some((outcome, place)) = self.network.take_answer(call) else { return Ok(()) };
         self.trace(format_args!("{:?} {purpose:?}: {outcome:?} at {place:?}", self.programs[index].client));
         self.programs[index].call = None;
@@ -185,12 +201,29 @@ impl Run {
             (Lesson::Fact(fact), Some(place)) => {
                 self.served.insert(self.programs[index].client.node);
                 self.judge.record(fact, place);
+                if let Fact::Granted(_, mode) = fact {
+                    self.hold_lock(index, mode, place);
+                }
             }
             (Lesson::Fact(fact), None) => return Err(Violation(Rule::Answers, format!("{fact:?} outside the order"))),
             (Lesson::GiveUp, _) => self.programs[index].script.clear(),
             (Lesson::Nothing, _) => {}
         }
         Ok(())
+    }
+
+    /// Lets a program use a lock, and shows the judge all others that are in use.
+    fn hold_lock(&mut self, index: usize, mode: lck::Mode, place: Place) {
+        for Program { client, lock, .. } in &self.programs {
+            // A daemon that has been told of the loss, and has not read that yet, is as late as its program may be.
+            if let Some(held) = *lock
+                && !self.network.is_revoked(*client)
+                && !self.network.is_behind(client.node, place.view)
+            {
+                self.judge.compare_locks((mode, place), held, self.network.views());
+            }
+        }
+        self.programs[index].lock = Some((mode, place));
     }
 
     fn kill(&mut self, index: usize) -> Result<(), Violation> {
@@ -213,6 +246,7 @@ impl Run {
             return Ok(());
         }
         let Some((purpose, request)) = program.script.pop_front() else { return self.kill(index) };
+        program.lock = None;
         let request = match (self.flaw, purpose) {
             (Some(Flaw::EmptyWrites), Purpose::Establish(Fact::Written(number))) => {
                 requests::create_section(&number.to_string(), "")

@@ -210,7 +210,7 @@ const AIS_TRAPS: [Trap; 8] = [
     Trap {
         name: "the loser of a merge keeps its locks",
         file: "../ais/engine/src/services/lck.rs",
-        place: "«loser.revoke(\"on the losing side of a merge\", now, local)»;",
+        place: "«loser.revoke(\"on the losing side of a merge\", members, now, local)»;",
         wrong: "",
     },
     Trap {

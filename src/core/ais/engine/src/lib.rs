@@ -4,8 +4,12 @@
 //! The daemon connects it to sockets, clocks and a CPG group; the simulation to models of them.
 #![forbid(unsafe_code)]
 
+mod absences;
+mod barrier;
+mod lease;
 mod mailbox;
 mod outbox;
+mod permit;
 mod replica;
 mod round;
 mod server;
@@ -14,6 +18,7 @@ mod sessions;
 mod wire;
 
 pub use crate::services::{Host, Process, Processes, Stamp};
+pub use absences::{Fencing, Settings};
 pub use replica::{Identity, Quorum};
 pub use server::Server;
 pub use sessions::Action;

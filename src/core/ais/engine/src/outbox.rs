@@ -1,8 +1,9 @@
 //! This node's stream. An operation stays here until it has come back, so that a new round can send it again.
 
+use crate::permit::Permit;
 use crate::services::Operation;
-use core_ais_messages::frame;
 use core_ais_messages::limits::{BACKLOG_MAX, OVERHEAD};
+use core_ais_messages::{CallId, SessionId, frame};
 use std::collections::BTreeMap;
 
 /// An operation's place in the outbox.
@@ -12,6 +13,8 @@ pub(crate) type Ticket = u64;
 #[derive(Default)]
 pub(crate) struct Outbox {
     operations: BTreeMap<Ticket, Vec<u8>>,
+    /// The calls among them that need a permit.
+    restricted: BTreeMap<Ticket, (SessionId, CallId, Permit)>,
     next_ticket: Ticket,
     bytes: usize,
     /// The report or the state, which goes before all operations.
@@ -33,6 +36,11 @@ impl Outbox {
         self.next_ticket += 1;
         self.bytes += frame.len() + OVERHEAD;
         self.operations.insert(ticket, frame);
+        if let Operation::Call(session, call, request) = operation
+            && let permit @ (Permit::Changing | Permit::Locking) = Permit::needed_for(request)
+        {
+            self.restricted.insert(ticket, (*session, *call, permit));
+        }
         ticket
     }
 
@@ -51,8 +59,23 @@ impl Outbox {
     /// Removes an operation. Returns whether it was there.
     pub(crate) fn remove(&mut self, ticket: Ticket) -> bool {
         let Some(frame) = self.operations.remove(&ticket) else { return false };
+        self.restricted.remove(&ticket);
         self.bytes -= frame.len() + OVERHEAD;
         true
+    }
+
+    /// Removes and returns the calls that need more than a permit, unless they are on their way in the current round.
+    pub(crate) fn take_refused(&mut self, permit: Permit) -> Vec<(SessionId, CallId)> {
+        let Some((next, _)) = self.operations.range(self.unsent..).next() else { return Vec::new() };
+        let untouched = next + Ticket::from(self.offset > 0);
+        let refused: Vec<_> = self.restricted.extract_if(untouched.., |_, (.., needed)| *needed > permit).collect();
+
+        let mut calls = Vec::new();
+        for (ticket, (session, call, _)) in refused {
+            self.remove(ticket);
+            calls.push((session, call));
+        }
+        calls
     }
 
     /// Removes the oldest operation, which has come back.

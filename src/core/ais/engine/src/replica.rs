@@ -11,10 +11,11 @@
 //! counts only for a state that has had the quorum of a larger ring.
 
 use crate::outbox::{Outbox, Ticket};
+use crate::permit::Permit;
 use crate::round::{Agreement, Round, Step};
-use crate::services::{Local, Operation, Output, Stamp, State};
-use crate::wire::{Birth, History, Packet, Piece, Report, RoundId};
-use core_ais_messages::{Error, TIME_END, Time, frame};
+use crate::services::{Local, Operation, Output, Stamp, State, Terms};
+use crate::wire::{Birth, History, Packet, Piece, Pulse, Report, RoundId};
+use core_ais_messages::{CallId, Error, SessionId, TIME_END, Time, frame};
 use std::collections::BTreeSet;
 
 const SECOND: Time = 1_000_000_000;
@@ -47,6 +48,28 @@ pub enum Quorum {
     Lacking(u64),
 }
 
+/// The end of a round, as this node sees it.
+pub(crate) struct Installation {
+    pub(crate) is_quorate: bool,
+    /// Whether this node has brought the state that has won.
+    has_won: bool,
+    /// The members that send a pulse when they have completed the round.
+    pub(crate) pulsing: BTreeSet<u32>,
+}
+
+impl Installation {
+    /// Returns whether this node's earlier state continues as that of a quorate partition.
+    pub(crate) fn is_continuous(&self) -> bool {
+        self.is_quorate && self.has_won
+    }
+}
+
+/// What a message of the group means beyond its effects on the state.
+pub(crate) enum News {
+    Installation(Installation),
+    Pulse(Pulse),
+}
+
 /// One node's copy of the state.
 pub(crate) struct Replica {
     identity: Identity,
@@ -67,6 +90,9 @@ pub(crate) struct Replica {
     rounds_begun: u64,
     must_begin: bool,
     must_send_birth: bool,
+    must_send_removals: bool,
+    /// The lost nodes whose release must be sent in this round.
+    releases: Vec<u32>,
     /// The time at which a node that is not synchronized begins another round.
     retry_at: Time,
     outbox: Outbox,
@@ -92,6 +118,8 @@ impl Replica {
             rounds_begun: 0,
             must_begin: false,
             must_send_birth: false,
+            must_send_removals: false,
+            releases: Vec::new(),
             retry_at: TIME_END,
             outbox: Outbox::default(),
             is_expiring: false,
@@ -107,6 +135,21 @@ impl Replica {
         self.round.as_ref().is_some_and(Round::is_synchronized)
     }
 
+    /// Returns the current round if it is complete.
+    pub(crate) fn completed_round(&self) -> Option<RoundId> {
+        self.round.as_ref().filter(|round| round.is_synchronized()).map(Round::id)
+    }
+
+    /// Returns whether the current ring is known to be quorate.
+    pub(crate) fn is_ring_quorate(&self) -> bool {
+        self.quorum == Some(Quorum::Always) || self.ring.is_some_and(|ring| self.quorum == Some(Quorum::Held(ring)))
+    }
+
+    /// Returns whether other daemons are in the group.
+    pub(crate) fn has_peers(&self) -> bool {
+        self.members.len() > 1
+    }
+
     /// Returns whether programs must wait before they submit more.
     pub(crate) fn is_full(&self) -> bool {
         self.outbox.is_full()
@@ -119,6 +162,16 @@ impl Replica {
     /// Takes back an operation that waits for a round. Returns false if it is on its way, or has been applied.
     pub(crate) fn withdraw(&mut self, ticket: Ticket) -> bool {
         !self.is_synchronized() && self.outbox.remove(ticket)
+    }
+
+    /// Takes back the calls that need more than a permit. Only for a node that is synchronized.
+    pub(crate) fn take_refused(&mut self, permit: Permit) -> Vec<(SessionId, CallId)> {
+        self.outbox.take_refused(permit)
+    }
+
+    /// Lets all members release the locks of a lost node, unless the round ends first.
+    pub(crate) fn release_locks(&mut self, node: u32) {
+        self.releases.push(node);
     }
 
     /// Takes the boot times that the last round has brought.
@@ -146,6 +199,8 @@ impl Replica {
     fn set_round(&mut self, round: Option<Round>) {
         self.must_begin = round.is_none();
         self.must_send_birth = round.is_some();
+        self.must_send_removals = round.is_some();
+        self.releases.clear();
         self.round = round;
         self.reported = None;
         self.pieces_sent = 0;
@@ -176,35 +231,56 @@ impl Replica {
         self.must_begin |= self.reported != self.quorum;
     }
 
-    pub(crate) fn handle_packet(&mut self, from: u32, bytes: &[u8], now: Stamp, local: &mut Local) {
+    pub(crate) fn handle_packet(&mut self, from: u32, bytes: &[u8], now: Stamp, local: &mut Local) -> Option<News> {
         match Packet::decode(bytes).filter(|_| self.members.contains(&from)) {
             Some(Packet::Begin(id)) => {
                 self.retry_at = now.after(STALL_TIMEOUT);
                 self.set_round(Some(Round::new(id, &self.members)));
             }
-            Some(Packet::Piece(piece)) => {
-                if let Err(error) = self.handle_piece(from, &piece, now, local) {
+            Some(Packet::Piece(piece)) => match self.handle_piece(from, &piece, now, local) {
+                Ok(installation) => return installation.map(News::Installation),
+                Err(error) => {
                     local.push(Output::Warning(format!(
                         "Invalid or missing message from node {from}: {error}; synchronizing again"
                     )));
                     self.round = None;
                     self.retry_at = now.after(FAULT_DELAY);
                 }
-            }
+            },
             Some(Packet::Birth(id, birth)) => {
                 if let Some(round) = self.round.as_mut().filter(|round| round.id() == id) {
                     round.set_birth(from, birth);
                 }
             }
+            Some(Packet::Removals(id, removals)) => {
+                if let Some(round) = self.round.as_mut().filter(|round| round.id() == id) {
+                    round.set_removals(from, removals);
+                }
+            }
+            Some(Packet::Pulse(pulse)) => return Some(News::Pulse(pulse)),
+            Some(Packet::Release(id, node)) if self.completed_round() == Some(id) && !self.members.contains(&node) => {
+                // the lost node sends no operations, so its id tells this step from all others
+                self.history.iter_mut().for_each(|history| history.record(node));
+                self.state.release_locks(node, local);
+            }
             // all members ignore it; if a round needs this node, the stall is logged
-            None => {}
+            Some(Packet::Release(..)) | None => {}
         }
+        None
     }
 
-    fn handle_piece(&mut self, from: u32, piece: &Piece, now: Stamp, local: &mut Local) -> Result<(), Error> {
-        let Some(round) = self.round.as_mut().filter(|round| round.id() == piece.round) else { return Ok(()) };
+    fn handle_piece(
+        &mut self,
+        from: u32,
+        piece: &Piece,
+        now: Stamp,
+        local: &mut Local,
+    ) -> Result<Option<Installation>, Error> {
+        let Some(round) = self.round.as_mut().filter(|round| round.id() == piece.round) else { return Ok(None) };
         round.push(from, piece)?;
         self.retry_at = now.after(STALL_TIMEOUT);
+
+        let mut installation = None;
         while let Some(round) = &mut self.round
             && let Some(step) = round.next_step(from, now.steady)?
         {
@@ -213,14 +289,20 @@ impl Replica {
                     self.outbox.set_preface(frame::encode(&self.state));
                 }
                 Step::Transfer(_) => {}
-                Step::Install(agreement) => self.install(agreement, local),
+                Step::Install(agreement) => {
+                    let terms = round.terms(&agreement);
+                    let has_won = agreement.sides.first().is_some_and(|side| side.nodes.contains(&self.identity.node));
+                    installation =
+                        Some(Installation { is_quorate: terms.is_quorate, has_won, pulsing: round.pulsing() });
+                    self.install(agreement, &terms, local);
+                }
                 Step::Apply(operation, sent) => self.apply(from, operation, sent, local),
             }
         }
-        Ok(())
+        Ok(installation)
     }
 
-    fn install(&mut self, mut agreement: Agreement, local: &mut Local) {
+    fn install(&mut self, mut agreement: Agreement, terms: &Terms, local: &mut Local) {
         let own = std::mem::take(&mut self.state);
         if let Some(winner) = agreement.sides.first_mut() {
             let quorum = if agreement.is_quorate { "with" } else { "without" };
@@ -238,7 +320,7 @@ impl Replica {
             self.clock_offset = agreement.clock_offset;
         }
 
-        self.state = State::combine(agreement.sides, agreement.is_quorate, local);
+        self.state = State::combine(agreement.sides, terms, local);
         self.history = Some(agreement.history);
         self.birth = agreement.birth;
         self.boot_times = agreement.boot_times;
@@ -258,7 +340,7 @@ impl Replica {
     }
 
     /// Returns the next message for the group, with a piece of at most `limit` bytes.
-    pub(crate) fn take_packet(&mut self, limit: usize, now: Stamp) -> Option<Vec<u8>> {
+    pub(crate) fn take_packet(&mut self, limit: usize, now: Stamp, local: &Local) -> Option<Vec<u8>> {
         if self.members.contains(&self.identity.node) && std::mem::take(&mut self.must_begin) {
             self.rounds_begun += 1;
             self.retry_at = now.after(STALL_TIMEOUT);
@@ -269,6 +351,12 @@ impl Replica {
         let round = self.round.as_ref().filter(|round| index < round.pieces_from(self.identity.node) + WINDOW)?;
         if std::mem::take(&mut self.must_send_birth) {
             return Packet::Birth(round.id(), self.birth).encode();
+        }
+        if std::mem::take(&mut self.must_send_removals) {
+            return Packet::Removals(round.id(), local.removals.to_vec()).encode();
+        }
+        if let Some(node) = self.releases.pop() {
+            return Packet::Release(round.id(), node).encode();
         }
         let bytes =
             if round.is_synchronized() { self.outbox.take_operations(limit) } else { self.outbox.take_preface(limit) };

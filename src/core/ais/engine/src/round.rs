@@ -4,7 +4,7 @@
 //! sends its state. The side that was quorate last wins, then that with the older state, then the larger one, then that
 //! with the lowest node id. A side without a history takes no part.
 
-use crate::services::{Operation, Side, Stamp, State};
+use crate::services::{Operation, Removal, Side, Stamp, State, Terms};
 use crate::wire::{Birth, History, Piece, Report, RoundId};
 use core_ais_messages::frame::Reader;
 use core_ais_messages::limits::{FRAME_MAX, OVERHEAD};
@@ -120,6 +120,7 @@ pub(crate) struct Round {
     id: RoundId,
     streams: BTreeMap<u32, Stream>,
     births: Births,
+    removals: BTreeMap<u32, Vec<Removal>>,
     phase: Phase,
     /// The nodes whose report or state is missing.
     awaited: BTreeSet<u32>,
@@ -132,6 +133,7 @@ impl Round {
             id,
             streams,
             births: Births::default(),
+            removals: BTreeMap::new(),
             phase: Phase::Reports(BTreeMap::new()),
             awaited: members.clone(),
         }
@@ -156,6 +158,31 @@ impl Round {
 
     pub(crate) fn set_birth(&mut self, from: u32, birth: Option<Birth>) {
         self.births.0.insert(from, birth);
+    }
+
+    pub(crate) fn set_removals(&mut self, from: u32, removals: Vec<Removal>) {
+        self.removals.insert(from, removals);
+    }
+
+    /// Returns the members that send pulses.
+    pub(crate) fn pulsing(&self) -> BTreeSet<u32> {
+        self.removals.keys().copied().collect()
+    }
+
+    /// Returns the terms of an agreement. Beside a daemon that sends no removals, all must reach the state that it reaches.
+    pub(crate) fn terms(&self, agreement: &Agreement) -> Terms {
+        let is_complete = self.removals.keys().eq(self.streams.keys());
+        let mut removals = BTreeSet::new();
+        if is_complete && let Some(winner) = agreement.sides.first() {
+            removals.extend(winner.nodes.iter().filter_map(|node| self.removals.get(node)).flatten().cloned());
+        }
+
+        Terms {
+            members: self.streams.keys().copied().collect(),
+            is_quorate: agreement.is_quorate,
+            keeps_lost_locks: is_complete,
+            removals,
+        }
     }
 
     /// Adds a piece to its stream. Fails if it is not the next one, or if the node has nothing to send now.

@@ -1,10 +1,15 @@
 //! One node: routes each call to the replica or to a local service, and their effects back to the sessions.
 
-use crate::replica::{Identity, Quorum, Replica};
+use crate::absences::{Absences, Fencing, Settings};
+use crate::barrier::Barrier;
+use crate::lease::{Due, Lease};
+use crate::permit::{Permit, is_lasting_change};
+use crate::replica::{Identity, News, Quorum, Replica};
 use crate::services::{Caller, Host, Local, Membership, Operation, Output, Processes, Stamp, Supervisor, Wait};
 use crate::sessions::{Action, Remedy, Sessions};
+use crate::wire::{Packet, Pulse};
 use core_ais_messages::limits::AMF_REQUEST_MAX;
-use core_ais_messages::{Call, Error, Mode, Reply, Request, SessionId, Time, Welcome, amf, frame, lck};
+use core_ais_messages::{Call, Error, Mode, Reply, Request, SessionId, TIME_END, Time, Welcome, amf, frame, lck};
 use std::collections::BTreeSet;
 
 /// The state machine of `aisd`.
@@ -13,6 +18,9 @@ use std::collections::BTreeSet;
 /// [`take_actions`](Server::take_actions), and send each [`take_packet`](Server::take_packet) to the group, in order.
 pub struct Server {
     replica: Replica,
+    absences: Absences,
+    barrier: Barrier,
+    lease: Lease,
     local: Local,
     membership: Membership,
     supervisor: Supervisor,
@@ -26,6 +34,9 @@ impl Server {
     pub fn new(identity: Identity, processes: Processes) -> Server {
         Server {
             replica: Replica::new(identity),
+            absences: Absences::default(),
+            barrier: Barrier::default(),
+            lease: Lease::default(),
             local: Local::new(identity.node),
             membership: Membership::default(),
             supervisor: Supervisor::new(processes),
@@ -45,13 +56,35 @@ impl Server {
     }
 
     /// Handles a change of the group's members.
-    pub fn handle_group(&mut self, members: BTreeSet<u32>) {
+    pub fn handle_group(&mut self, members: BTreeSet<u32>, now: Stamp) {
+        self.absences.handle_group(&members, now);
         self.replica.handle_group(members);
+    }
+
+    /// Handles the exit of a daemon, after the change of the group that it has caused. Any other daemon that leaves is lost.
+    pub fn handle_exit(&mut self, node: u32) {
+        self.absences.set_gone(node);
+    }
+
+    /// Handles Corosync's settings, at the start and whenever they may have changed.
+    pub fn handle_settings(&mut self, settings: Settings) {
+        self.absences.set_settings(settings);
+    }
+
+    /// Returns the nodes for which [`Server::handle_fencing`] must be called again and again.
+    pub fn awaited_nodes(&self) -> Vec<u32> {
+        self.absences.awaited()
+    }
+
+    /// Handles what Pacemaker knows about a node.
+    pub fn handle_fencing(&mut self, node: u32, fencing: Fencing) {
+        self.absences.handle_fencing(node, fencing, &mut self.local);
     }
 
     /// Handles a new ring, at its place among the group's messages.
     pub fn handle_ring(&mut self, ring: u64, hosts: Vec<Host>) {
         self.replica.handle_ring(ring, hosts.len());
+        self.absences.handle_ring(hosts.iter().map(|host| host.id).collect());
         self.membership.handle_ring(ring, hosts, &mut self.local);
     }
 
@@ -62,9 +95,52 @@ impl Server {
 
     /// Handles a message of the group.
     pub fn handle_packet(&mut self, from: u32, bytes: &[u8], now: Stamp) {
-        self.replica.handle_packet(from, bytes, now, &mut self.local);
+        let (news, outputs) = self.local.capture(|local| self.replica.handle_packet(from, bytes, now, local));
+        match news {
+            Some(News::Installation(installation)) => {
+                let holders = self.replica.state().lock_holders().map(|(node, _)| node).collect();
+                self.absences.handle_installation(&installation, holders, now);
+                self.barrier.handle_installation(&installation);
+                self.local.removals.set_needed(self.absences.has_lost_nodes());
+            }
+            Some(News::Pulse(pulse)) => self.handle_pulse(from, pulse),
+            None => {}
+        }
+
+        for output in outputs {
+            self.pass_barrier(output, now);
+        }
         for (node, time) in self.replica.take_boot_times() {
             self.membership.set_boot_time(node, time);
+        }
+    }
+
+    fn handle_pulse(&mut self, from: u32, pulse: Pulse) {
+        let is_own = from == self.local.node();
+        if is_own && self.replica.is_ring_quorate() {
+            self.lease.renew(pulse.sent);
+        }
+        if pulse.round.is_some() && pulse.round == self.replica.completed_round() {
+            self.barrier.handle_pulse(from, is_own.then_some(pulse.number));
+        }
+    }
+
+    /// Passes on the effect of an operation, or holds it back.
+    fn pass_barrier(&mut self, output: Output, now: Stamp) {
+        match output {
+            Output::Answer(_, Ok(Reply::Lock(lck::Status::Granted))) => {
+                self.lease.start(now);
+                // Without the permit, a lock only passes between programs of this node, and the peer still sees it as held.
+                self.barrier.hold(output, self.absences.permit());
+            }
+            Output::Answer(caller, Ok(_)) if self.replica.has_peers() && self.sessions.is_lasting_change(caller) => {
+                self.barrier.hold(output, Permit::Changing);
+            }
+            _ => {
+                if let Some(output) = self.barrier.pass(output) {
+                    self.local.push(output);
+                }
+            }
         }
     }
 
@@ -94,6 +170,8 @@ impl Server {
     pub fn handle_call(&mut self, session: SessionId, Call { id, mode, request }: Call, now: Stamp) {
         let caller = Caller { node: self.local.node(), session, call: id };
         if matches!(request, Request::NextEvent) {
+            // a dispatch that succeeds tells the program that it still has its locks
+            self.tick(now);
             let outcome = self.sessions.next_event(session);
             self.sessions.answer(caller, outcome);
         } else if let Err(error) = self.admit(caller, mode, &request) {
@@ -159,6 +237,9 @@ impl Server {
     fn submit(&mut self, caller: Caller, mode: Mode, request: Request, now: Stamp) {
         let wait = Wait::of(&request);
         let is_command = request.can_block() && wait.is_none();
+        if is_lasting_change(&request) {
+            self.sessions.mark_lasting_change(caller);
+        }
         let ticket = self.replica.submit(&Operation::Call(caller.session, caller.call, request));
         self.known_to_group.insert(caller.session);
         if let Mode::WaitFor(timeout) = mode {
@@ -182,12 +263,50 @@ impl Server {
 
     /// Returns the steady time at which [`Server::tick`] is due; `TIME_END` if nothing waits.
     pub fn deadline(&self, now: Stamp) -> Time {
-        self.replica.deadline(now).min(self.sessions.deadline()).min(self.supervisor.deadline())
+        let release = if self.is_synchronized() { self.absences.deadline().max(now.steady) } else { TIME_END };
+        let locks = release.min(self.lease.deadline(self.absences.lease()));
+        self.replica.deadline(now).min(self.sessions.deadline()).min(self.supervisor.deadline()).min(locks)
+    }
+
+    /// Renews the lease of this node's locks, or revokes them.
+    fn keep_lease(&mut self, now: Stamp) {
+        let Some(due) = self.lease.take_due(self.absences.lease(), now) else { return };
+        let holders = self.replica.state().lock_holders();
+        let own: Vec<_> = holders.filter(|(node, _)| *node == self.local.node()).map(|(_, session)| session).collect();
+
+        match due {
+            _ if own.is_empty() => self.lease.stop(),
+            Due::Renewal => self.barrier.request_pulse(),
+            Due::Expiry => {
+                self.local
+                    .push(Output::Warning("Locks revoked, because no quorate ring has answered in time".to_owned()));
+                own.into_iter().for_each(|session| self.local.push(Output::Revoke(session)));
+            }
+        }
+    }
+
+    /// Refuses and confirms calls by what the partition may do, and releases the locks of nodes that are gone.
+    fn apply_permit(&mut self, now: Stamp) {
+        let permit = self.absences.permit();
+        for (session, call) in self.replica.take_refused(permit) {
+            self.local.answer(Caller { node: self.local.node(), session, call }, Err(Error::TryAgain));
+        }
+        for output in self.barrier.take_confirmed(permit) {
+            self.local.push(output);
+        }
+        while let Some(node) = self.absences.take_due(now) {
+            self.replica.release_locks(node);
+        }
     }
 
     /// Turns the effects of earlier inputs into actions, and handles the timers that have expired.
     pub fn tick(&mut self, now: Stamp) {
         self.replica.tick(now, &mut self.local);
+        self.keep_lease(now);
+        if self.is_synchronized() {
+            self.apply_permit(now);
+        }
+
         loop {
             self.supervisor.tick(self.replica.state(), now, &mut self.local);
             let outputs = self.local.take_outputs();
@@ -216,6 +335,7 @@ impl Server {
                 sessions
                     .post(session, |mailbox| mailbox.withdraw(source, |delivery| local.resubscribe(session, delivery)));
             }
+            Output::Revoke(session) => sessions.revoke(session),
             Output::Command(caller, name, command) => {
                 if sessions.is_waiting(caller)
                     && let Err(error) =
@@ -235,8 +355,11 @@ impl Server {
         self.sessions.take_actions()
     }
 
-    /// Takes the next message for the group. It has a header and at most `limit` bytes more.
+    /// Takes the next message for the group. A piece of a stream has a header and at most `limit` bytes more.
     pub fn take_packet(&mut self, limit: usize, now: Stamp) -> Option<Vec<u8>> {
-        self.replica.take_packet(limit, now)
+        self.replica.take_packet(limit, now, &self.local).or_else(|| {
+            let number = self.barrier.take_pulse()?;
+            Packet::Pulse(Pulse { round: self.replica.completed_round(), number, sent: now.steady }).encode()
+        })
     }
 }

@@ -16,6 +16,9 @@ pub enum Action {
     Ring(SessionId),
     /// End the session, because it has too many callbacks that it does not dispatch.
     Evict(SessionId),
+    /// End the session and all others of its process, because it has lost a lock. The process may be using that lock to
+    /// guard a checkpoint, and has no other way to learn of the loss.
+    Revoke(SessionId),
     /// Log a line about the normal course of things.
     Notice(String),
     /// Log a line about a loss or a fault.
@@ -33,6 +36,7 @@ pub(crate) enum Remedy {
 
 struct Pending {
     mode: Mode,
+    is_lasting_change: bool,
     timeout: Option<(Time, Remedy)>,
 }
 
@@ -72,6 +76,14 @@ impl Sessions {
         }
     }
 
+    /// Ends a session that has lost a lock, unless it has ended already.
+    pub(crate) fn revoke(&mut self, session: SessionId) {
+        if self.open.contains_key(&session) {
+            self.close(session);
+            self.push(Action::Revoke(session));
+        }
+    }
+
     pub(crate) fn push(&mut self, action: Action) {
         self.actions.push(action);
     }
@@ -93,7 +105,7 @@ impl Sessions {
         if session.calls.len() + session.completed >= CALLS_MAX + usize::from(can_exceed) {
             return Err(Error::TryAgain);
         }
-        session.calls.insert(caller.call, Pending { mode, timeout: None });
+        session.calls.insert(caller.call, Pending { mode, is_lasting_change: false, timeout: None });
         if mode == Mode::Callback {
             self.answer(caller, Ok(Reply::Done));
         }
@@ -106,6 +118,17 @@ impl Sessions {
 
     pub(crate) fn is_waiting(&self, caller: Caller) -> bool {
         self.open.get(&caller.session).is_some_and(|session| session.calls.contains_key(&caller.call))
+    }
+
+    pub(crate) fn mark_lasting_change(&mut self, caller: Caller) {
+        if let Some(pending) = self.pending(caller.session, caller.call) {
+            pending.is_lasting_change = true;
+        }
+    }
+
+    pub(crate) fn is_lasting_change(&self, caller: Caller) -> bool {
+        let pending = self.open.get(&caller.session).and_then(|session| session.calls.get(&caller.call));
+        pending.is_some_and(|pending| pending.is_lasting_change)
     }
 
     pub(crate) fn set_timeout(&mut self, caller: Caller, time: Time, remedy: Remedy) {

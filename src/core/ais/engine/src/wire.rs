@@ -3,7 +3,7 @@
 //! In each round, every node sends one stream of frames: its [`Report`], its state if others need it, and then operations.
 //! A [`Packet`] carries a piece of that stream, so large items need no special case, and small ones share a message.
 
-use crate::services::Stamp;
+use crate::services::{Removal, Stamp};
 use borsh::{BorshDeserialize, BorshSerialize};
 use core_ais_messages::Time;
 use std::collections::BTreeSet;
@@ -30,6 +30,21 @@ pub(crate) enum Packet {
     Piece(Piece),
     /// Precedes the sender's [`Report`]. Release 0.3.0 could not decode a report that contained it.
     Birth(RoundId, Option<Birth>),
+    /// Precedes the sender's [`Report`], too, and shows that it knows the packets below. Release 0.4.0 does not.
+    Removals(RoundId, Vec<Removal>),
+    Pulse(Pulse),
+    /// Releases the locks of a lost node.
+    Release(RoundId, u32),
+}
+
+/// A message whose return shows that the ring works. Each member also sends one when it has completed a round.
+#[derive(Clone, Copy, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Pulse {
+    /// `None` unless the sender is synchronized.
+    pub(crate) round: Option<RoundId>,
+    pub(crate) number: u64,
+    /// The time on the sender's own steady clock.
+    pub(crate) sent: Time,
 }
 
 /// The first operation of a state. It stays the same through splits, and a merge keeps the winner's.

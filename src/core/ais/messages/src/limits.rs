@@ -25,6 +25,8 @@ pub const CALLBACK_BYTES_MAX: usize = 16 << 20;
 pub const OBJECTS_MAX: usize = 65_536;
 /// Open handles of one service in the cluster: `NoResources`.
 pub const HANDLES_MAX: usize = 131_072;
+/// Unlinked names and cleared events that a node remembers for the return of a lost node. Older ones may come back with it.
+pub const REMOVALS_MAX: usize = 2048;
 /// The size that each stored section, event, message or request counts beside its content.
 pub const OVERHEAD: usize = 128;
 

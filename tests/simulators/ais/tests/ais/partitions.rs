@@ -2,7 +2,7 @@
 
 use crate::setup::{cluster, has_warned, regroup};
 use ais_sim::requests::*;
-use ais_sim::{Client, Network, SECOND, Votes};
+use ais_sim::{Client, LEASE, Network, SECOND, Votes};
 use core_ais_engine::PIECE_MAX;
 use core_ais_messages::lck::{Status, Wish};
 use core_ais_messages::{Change, Error, Event, Mode, Outcome, Reply, Request, amf, ckpt, lck, msg};
@@ -17,7 +17,7 @@ fn section(text: &str) -> Outcome {
 fn the_side_that_was_quorate_last_wins_against_a_larger_one() {
     let (mut network, [stale, _, _, _, current]) = cluster(&[open_checkpoint("c", Some(ROOMY))]);
     regroup(&mut network, &[0, 0, 1, 1, 1]);
-    network.call(stale, create_section("s", "minority")).unwrap();
+    assert_eq!(network.call(stale, create_section("s", "minority")), Err(Error::TryAgain));
     network.call(current, create_section("s", "majority")).unwrap();
     regroup(&mut network, &[0, 0, 1, 2, 3]);
     regroup(&mut network, &[0, 0, 1, 2, 0]);
@@ -94,7 +94,12 @@ fn a_restarted_majority_wins_only_if_it_was_used() {
         regroup(&mut network, &[0, 0, 0]);
         match new {
             Some(new) => assert_filled(&mut network, new, "new"),
-            None => assert!(matches!(network.call(old, get()), Ok(Reply::Message(_)))),
+            None => {
+                assert!(network.is_revoked(old));
+                let reader = network.connect(2);
+                network.call(reader, open_checkpoint("c", None)).unwrap();
+                assert_eq!(network.call(reader, read("s")), section("old"));
+            }
         }
     }
 }
@@ -102,9 +107,10 @@ fn a_restarted_majority_wins_only_if_it_was_used() {
 #[test]
 fn an_unlinked_checkpoint_of_the_loser_stays_readable() {
     let (mut network, [loser, winner, _]) = cluster(&[open_checkpoint("c", Some(ROOMY))]);
-    regroup(&mut network, &[0, 1, 1]);
     network.call(loser, create_section("s", "mine")).unwrap();
     network.call(loser, Request::Ckpt(ckpt::Request::Unlink(name("c")))).unwrap();
+    regroup(&mut network, &[0, 1, 1]);
+    network.call(winner, overwrite("s", "theirs")).unwrap();
     regroup(&mut network, &[0, 0, 0]);
     assert_eq!(network.call(loser, read("s")), section("mine"));
     assert_ne!(network.call(winner, read("s")), section("mine"));
@@ -149,6 +155,7 @@ fn an_orphan_lock_of_a_lost_node_stays_until_it_is_purged() {
     let waiting = network.begin(waiter, Mode::Wait, lock(1, EXCLUSIVE));
     network.settle();
     regroup(&mut network, &[0, 1, 1]);
+    network.wait(LEASE + SECOND);
     assert_eq!(network.finish(waiting), None);
     assert_eq!(network.call(other, lock(1, EXCLUSIVE)), Ok(Reply::Lock(Status::Orphaned)));
     network.call(other, Request::Lck(lck::Request::Purge(HANDLE))).unwrap();

@@ -12,6 +12,7 @@ fn clusters_with_faults_keep_all_guarantees() {
         "writes",
         "received messages",
         "granted locks",
+        "revoked locks",
         "joins",
         "crashes in a round",
         "new rings in a round",

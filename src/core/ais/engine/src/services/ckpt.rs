@@ -5,13 +5,14 @@
 use crate::services::directory::{Content, Directory, Schedule};
 use crate::services::ids::{Caller, Key, Owner, Serial, Stamp, require};
 use crate::services::local::Local;
+use crate::services::removals::Removal;
 use borsh::{BorshDeserialize, BorshSerialize};
 use core_ais_messages::ckpt::{
     self, Access, Attributes, Chosen, Query, Read, Request, SectionId, Status, Update, Write,
 };
 use core_ais_messages::limits::{CHECKPOINT_BYTES_MAX, OVERHEAD, SECTION_MAX, SECTIONS_PER_REPLY, VECTOR_MAX};
 use core_ais_messages::{Error, Name, Outcome, Reply, TIME_END, Time};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 #[derive(PartialEq, BorshSerialize, BorshDeserialize)]
@@ -243,7 +244,10 @@ impl Checkpoints {
                 self.0.resolve(caller.key(handle))?;
                 self.0.close(caller.key(handle), now);
             }
-            Request::Unlink(name) => self.0.unlink(&name)?,
+            Request::Unlink(name) => {
+                self.0.unlink(&name)?;
+                local.removals.record(Removal::Checkpoint(name));
+            }
             Request::SetRetention(handle, retention) => {
                 let (id, _) = self.0.resolve(caller.key(handle))?;
                 require(self.0.is_linked(id), Error::BadOperation)?;
@@ -311,7 +315,13 @@ impl Checkpoints {
     }
 
     /// Adds the loser's checkpoints. Its handles of a name that both sides have lead to our checkpoint.
-    pub(crate) fn merge(&mut self, loser: Checkpoints, lag: Time, local: &mut Local) {
+    pub(crate) fn merge(&mut self, mut loser: Checkpoints, lag: Time, removals: &BTreeSet<Removal>, local: &mut Local) {
+        for removal in removals {
+            if let Removal::Checkpoint(name) = removal {
+                loser.0.follow_unlink(&self.0, name);
+            }
+        }
+
         self.0.merge(loser.0, lag, local, |ours, theirs, _| ours.sections == theirs.sections);
     }
 }

@@ -216,6 +216,13 @@ impl<T: Content, A: Copy> Directory<T, A> {
         Ok(())
     }
 
+    /// Unlinks a name that the winner of a merge has unlinked, unless the winner has used it again since.
+    pub(crate) fn follow_unlink(&mut self, winner: &Self, name: &Name) {
+        if winner.find(name).is_err() {
+            let _ignored = self.unlink(name); // this side may never have had it
+        }
+    }
+
     fn remove(&mut self, id: Id) -> Option<Name> {
         let was_linked = self.is_linked(id);
         let object = self.objects.remove(&id)?;

@@ -5,11 +5,12 @@
 use crate::services::directory::{Content, Directory, Schedule};
 use crate::services::ids::{Caller, Key, Owner, Serial, Stamp, postpone, require};
 use crate::services::local::{Local, Output, Source};
+use crate::services::removals::Removal;
 use borsh::{BorshDeserialize, BorshSerialize};
 use core_ais_messages::evt::{self, Access, EventId, LOWEST_PRIORITY, Published, Request};
 use core_ais_messages::limits::{EVENT_BYTES_MAX, EVENT_DATA_MAX, OVERHEAD, PATTERN_MAX, PATTERNS_MAX};
 use core_ais_messages::{Error, Outcome, Reply, TIME_END, Time};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 /// The greatest id that the specification reserves.
@@ -75,6 +76,13 @@ impl Channel {
         Some(())
     }
 
+    fn remove_cleared(&mut self, removals: &BTreeSet<Removal>) {
+        let is_cleared = |id: &EventId| removals.contains(&Removal::Event(*id));
+        for id in self.retained.keys().copied().filter(is_cleared).collect::<Vec<_>>() {
+            self.remove(id);
+        }
+    }
+
     fn expire(&mut self, now: Time) {
         for id in self.ends.take_due(now) {
             self.remove(id);
@@ -112,12 +120,16 @@ impl Channels {
                 self.directory.resolve(caller.key(handle))?;
                 self.close(caller.key(handle), now, local);
             }
-            Request::Unlink(name) => self.directory.unlink(&name)?,
+            Request::Unlink(name) => {
+                self.directory.unlink(&name)?;
+                local.removals.record(Removal::Channel(name));
+            }
             Request::Publish(handle, content) => return self.publish(caller.key(handle), content, now, local),
             Request::ClearRetention(handle, event) => {
                 let (id, _) = self.directory.resolve(caller.key(handle))?;
                 require(event > RESERVED_ID_MAX, Error::InvalidParam)?;
                 self.directory.edit(id, |channel| channel.remove(event).ok_or(Error::NotExist))?;
+                local.removals.record(Removal::Event(event));
             }
             _ if caller.node != local.node() => {}
             Request::Subscribe { handle, subscription, filters } => {
@@ -190,7 +202,14 @@ impl Channels {
     }
 
     /// Adds the loser's channels and retained events.
-    pub(crate) fn merge(&mut self, mut loser: Channels, lag: Time, local: &mut Local) {
+    pub(crate) fn merge(&mut self, mut loser: Channels, lag: Time, removals: &BTreeSet<Removal>, local: &mut Local) {
+        for removal in removals {
+            if let Removal::Channel(name) = removal {
+                loser.directory.follow_unlink(&self.directory, name);
+            }
+        }
+        loser.directory.update_all(|channel| channel.remove_cleared(removals));
+
         self.ids.merge(&loser.ids);
         loser.directory.update_all(|channel| channel.postpone(lag));
         self.directory.merge(loser.directory, lag, local, |ours, theirs, mut room| {

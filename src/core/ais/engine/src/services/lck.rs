@@ -1,6 +1,6 @@
 //! Locks. A request is granted if it conflicts with no holder. A free resource goes to the request that has waited longest.
 //!
-//! Counterpart: `services/lck.c`. Without quorum there are neither holders nor waiters, only orphans.
+//! Counterpart: `services/lck.c`. Without quorum there are no waiters, and only lost nodes hold locks.
 
 use crate::services::directory::{Content, Directory};
 use crate::services::ids::{Caller, Key, Owner, Stamp, require};
@@ -9,7 +9,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use core_ais_messages::lck::{LockId, Mode, Request, Status, Wish};
 use core_ais_messages::limits::LOCKS_MAX;
 use core_ais_messages::{Error, Event, Reply, TIME_END, Time};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A lock with its handle.
 type Lock = (Key, LockId);
@@ -221,13 +221,47 @@ impl Locks {
         self.close(&self.directory.handles_of(owner), now, local);
     }
 
+    /// Returns the handles that hold locks.
+    fn holding_handles(&self) -> impl Iterator<Item = Key> {
+        let handles = self.directory.named_handles();
+        handles.filter(|(key, _, resource)| locks_of(&resource.holders, *key).next().is_some()).map(|(key, ..)| key)
+    }
+
+    /// Returns the sessions that hold locks.
+    pub(crate) fn holders(&self) -> BTreeSet<Owner> {
+        self.holding_handles().map(|key| key.owner).collect()
+    }
+
+    /// Ends the requests of a lost node's session, and closes those of its handles that hold no lock.
+    pub(crate) fn keep_held(&mut self, owner: Owner, now: Stamp, local: &mut Local) {
+        let mut idle = Vec::new();
+        for key in self.directory.handles_of(owner) {
+            let Ok((id, ())) = self.directory.resolve(key) else { continue };
+            self.directory.update(id, |resource| {
+                for lock in locks_of(&resource.places, key).collect::<Vec<_>>() {
+                    resource.end_wait(lock, Err(Error::TryAgain), local);
+                }
+                if locks_of(&resource.holders, key).next().is_none() {
+                    idle.push(key);
+                }
+            });
+        }
+        self.close(&idle, now, local);
+    }
+
+    /// Releases the locks of a lost node.
+    pub(crate) fn release_node(&mut self, node: u32, now: Stamp, local: &mut Local) {
+        let keys: Vec<Key> = self.holding_handles().filter(|key| key.owner.node == node).collect();
+        self.close(&keys, now, local);
+    }
+
     /// Grants nothing until [`Locks::resume`].
     pub(crate) fn suspend(&mut self) {
         self.can_grant = false;
     }
 
-    /// Ends all waiting with `TryAgain`, and closes the handles that hold locks.
-    fn revoke(&mut self, reason: &str, now: Stamp, local: &mut Local) {
+    /// Ends all waiting with `TryAgain`, and closes the members' handles that hold locks.
+    fn revoke(&mut self, reason: &str, members: &BTreeSet<u32>, now: Stamp, local: &mut Local) {
         let mut holders = Vec::new();
         self.directory.update_all(|resource| {
             for lock in resource.places.keys().copied().collect::<Vec<_>>() {
@@ -235,6 +269,11 @@ impl Locks {
             }
             holders.extend(resource.holders.keys().map(|(key, _)| *key));
         });
+        holders.retain(|key| members.contains(&key.owner.node));
+
+        for Key { owner, .. } in &holders {
+            local.push_for(owner.node, Output::Revoke(owner.session));
+        }
         if !holders.is_empty() {
             local.push(Output::Warning(format!("Locks revoked {reason}: {}", holders.len())));
         }
@@ -242,19 +281,19 @@ impl Locks {
     }
 
     /// Adds those of the loser's handles that hold no lock.
-    pub(crate) fn merge(&mut self, mut loser: Locks, now: Stamp, local: &mut Local) {
-        loser.revoke("on the losing side of a merge", now, local);
+    pub(crate) fn merge(&mut self, mut loser: Locks, members: &BTreeSet<u32>, now: Stamp, local: &mut Local) {
+        loser.revoke("on the losing side of a merge", members, now, local);
         loser.directory.update_all(|resource| resource.orphans = None);
         self.directory.merge(loser.directory, 0, local, |_, _, _| true);
     }
 
     /// Continues in a new membership.
-    pub(crate) fn resume(&mut self, is_quorate: bool, now: Stamp, local: &mut Local) {
+    pub(crate) fn resume(&mut self, is_quorate: bool, members: &BTreeSet<u32>, now: Stamp, local: &mut Local) {
         self.can_grant = is_quorate;
         if is_quorate {
             self.directory.update_all(|resource| resource.grant(local));
         } else {
-            self.revoke("for lack of quorum", now, local);
+            self.revoke("for lack of quorum", members, now, local);
         }
     }
 }

@@ -1,6 +1,7 @@
 //! The part of the services that differs between nodes. Nothing in it may influence the replicated state.
 
 use crate::services::ids::{Caller, Key, Owner, require};
+use crate::services::removals::Removals;
 use crate::services::subscribers::{Delivery, Subscribers};
 use crate::services::tracking::Tracking;
 use core_ais_messages::limits::BACKLOG_MAX;
@@ -17,6 +18,8 @@ pub enum Output {
     Deliver(SessionId, Delivery),
     /// The waiting callbacks from a source are obsolete.
     Withdraw(SessionId, Source),
+    /// A session has lost a lock that it has not released.
+    Revoke(SessionId),
     /// A command for a component has its place in the order.
     Command(Caller, Name, amf::Command),
     /// An error of a component was reported (true) or cleared.
@@ -48,6 +51,7 @@ pub struct Local {
     /// Bytes of sections in `outputs`.
     read_bytes: usize,
     pub(crate) subscribers: Subscribers,
+    pub(crate) removals: Removals,
     pub(crate) queue_groups: Tracking<Name, Name>,
     pub(crate) protection_groups: Tracking<u32, amf::Member>,
 }
@@ -72,6 +76,13 @@ impl Local {
     pub fn take_outputs(&mut self) -> Vec<Output> {
         self.read_bytes = 0;
         std::mem::take(&mut self.outputs)
+    }
+
+    /// Calls `step`, and takes the effects that it has added.
+    pub(crate) fn capture<T>(&mut self, step: impl FnOnce(&mut Local) -> T) -> (T, Vec<Output>) {
+        let earlier = self.outputs.len();
+        let result = step(self);
+        (result, self.outputs.split_off(earlier))
     }
 
     /// Moves a delivery to a subscription that still exists. Returns false if none matches.

@@ -7,6 +7,7 @@ use crate::services::ids::{Caller, Owner, Stamp};
 use crate::services::lck::Locks;
 use crate::services::local::{Local, Output};
 use crate::services::msg::Queues;
+use crate::services::removals::Removal;
 use borsh::{BorshDeserialize, BorshSerialize};
 use core_ais_messages::{CallId, Error, Handle, Name, Reply, Request, SessionId, Time, amf, lck, msg};
 use std::collections::BTreeSet;
@@ -69,9 +70,19 @@ pub struct Side {
     pub now: Stamp,
 }
 
+/// What all members of a new membership agree on, beside their states.
+pub(crate) struct Terms {
+    pub(crate) members: BTreeSet<u32>,
+    pub(crate) is_quorate: bool,
+    /// Whether a lost node keeps its locks until [`State::release_locks`].
+    pub(crate) keeps_lost_locks: bool,
+    /// What programs have removed on the winning side.
+    pub(crate) removals: BTreeSet<Removal>,
+}
+
 impl Side {
     /// Closes what other nodes had open. Those that still run bring their handles with their own side.
-    fn drop_other_nodes(&mut self, local: &mut Local) {
+    fn drop_other_nodes(&mut self, keeps_locks: impl Fn(u32) -> bool, local: &mut Local) {
         let State { checkpoints, channels, locks, queues, components } = &mut self.state;
         locks.suspend();
         components.keep_nodes(&self.nodes);
@@ -80,7 +91,12 @@ impl Side {
         // what another side remembers of this node's sessions is out of date, and must not reach them
         let local = if self.nodes.contains(&local.node()) { local } else { &mut Local::default() };
         for owner in gone {
-            self.state.close_owner(owner, self.now, local);
+            if keeps_locks(owner.node) {
+                self.state.locks.keep_held(owner, self.now, local);
+                self.state.close_all_but_locks(owner, self.now, local);
+            } else {
+                self.state.close_owner(owner, self.now, local);
+            }
         }
     }
 }
@@ -150,14 +166,29 @@ impl State {
     }
 
     fn close_owner(&mut self, owner: Owner, now: Stamp, local: &mut Local) {
+        self.locks.close_owner(owner, now, local);
+        self.close_all_but_locks(owner, now, local);
+    }
+
+    fn close_all_but_locks(&mut self, owner: Owner, now: Stamp, local: &mut Local) {
         if owner.node == local.node() {
             local.queue_groups.close_session(owner.session);
             local.protection_groups.close_session(owner.session);
         }
         self.checkpoints.close_owner(owner, now);
         self.channels.close_owner(owner, now, local);
-        self.locks.close_owner(owner, now, local);
         self.queues.close_owner(owner, now, local);
+    }
+
+    /// Returns the node and the number of each session that holds locks.
+    pub(crate) fn lock_holders(&self) -> impl Iterator<Item = (u32, SessionId)> {
+        self.locks.holders().into_iter().map(|owner| (owner.node, owner.session))
+    }
+
+    /// Releases the locks of a lost node.
+    pub(crate) fn release_locks(&mut self, node: u32, local: &mut Local) {
+        // no lock resource has a retention time that the clock could start
+        self.locks.release_node(node, Stamp::default(), local);
     }
 
     /// Returns the time on each clock at which [`Operation::Expire`] is due.
@@ -167,24 +198,25 @@ impl State {
     }
 
     /// Returns the state of a new membership. Earlier sides win over later ones, and the first one's clock goes on.
-    pub fn combine(sides: Vec<Side>, is_quorate: bool, local: &mut Local) -> State {
+    pub(crate) fn combine(sides: Vec<Side>, terms: &Terms, local: &mut Local) -> State {
+        let Terms { members, is_quorate, keeps_lost_locks, removals } = terms;
         let mut sides = sides.into_iter();
         let mut winner = sides.next().unwrap_or_default();
-        winner.drop_other_nodes(local);
+        winner.drop_other_nodes(|node| *keeps_lost_locks && !members.contains(&node), local);
         let Side { mut state, now, .. } = winner;
         for mut loser in sides {
-            loser.drop_other_nodes(local);
+            loser.drop_other_nodes(|_| false, local);
             let lag: Time = now.steady.saturating_sub(loser.now.steady);
-            state.checkpoints.merge(loser.state.checkpoints, lag, local);
-            state.channels.merge(loser.state.channels, lag, local);
-            state.locks.merge(loser.state.locks, now, local);
+            state.checkpoints.merge(loser.state.checkpoints, lag, removals, local);
+            state.channels.merge(loser.state.channels, lag, removals, local);
+            state.locks.merge(loser.state.locks, members, now, local);
             state.queues.merge(loser.state.queues, now, local);
             state.components.merge(loser.state.components);
         }
         state.channels.expire(now);
         state.channels.resume(local);
-        state.locks.resume(is_quorate, now, local);
-        state.queues.resume(is_quorate, local);
+        state.locks.resume(*is_quorate, members, now, local);
+        state.queues.resume(*is_quorate, local);
         state.components.resume(local);
         state
     }

@@ -72,38 +72,38 @@ pub(crate) fn killed_holders_cause_no_double_grant(cluster: &Ais, build: &Build)
     }
 }
 
-/// The minority has the lowest node id and the latest write. On a busy machine, the majority's ring may break, too.
+/// The minority has the lowest node id and the lock.
 pub(crate) fn the_majority_wins(cluster: &Ais) {
     let opens = [open_checkpoint("split", Some(ROOMY)), open_resource(HANDLE, "split")];
-    let [mut holder, mut neighbour, mut majority, mut third] =
+    let [mut holder, mut writer, mut majority, mut third] =
         [0, 0, 1, 2].map(|host| Session::open(cluster, host, &opens));
-    holder.call(create_section("s", "before")).unwrap();
+    writer.call(create_section("s", "before")).unwrap();
     third.call(open_queue(HANDLE, "split", 99, TIME_END)).unwrap();
     assert_eq!(holder.call(lock(1, EXCLUSIVE)), GRANTED);
-    neighbour.begin(Mode::Wait, lock(1, EXCLUSIVE)).unwrap();
 
     cluster.hosts.lan().split(&[0]);
+    // both sessions belong to this process
+    holder.await_end();
+    writer.await_end();
     wait_until("the majority has the lock", || majority.call(lock(1, EXCLUSIVE)) == GRANTED);
-    assert_eq!(neighbour.finish(), Err(Error::TryAgain));
-    assert_eq!(holder.call(unlock(1)), Err(Error::BadHandle));
+    let mut neighbour = Session::open(cluster, 0, &opens);
     assert_eq!(neighbour.call(lock(2, EXCLUSIVE)), Err(Error::TryAgain));
-    assert_eq!(holder.call(send("split", "minority")), Err(Error::TryAgain));
+    assert_eq!(neighbour.call(send("split", "minority")), Err(Error::TryAgain));
     majority.insist(&send("split", "majority")).unwrap();
     majority.call(overwrite("s", "majority")).unwrap();
-    holder.call(overwrite("s", "minority")).unwrap();
-    Session::open(cluster, 0, &[open_checkpoint("aside", Some(ROOMY)), create_section("s", "kept")]);
+    assert_eq!(neighbour.call(overwrite("s", "minority")), Err(Error::TryAgain));
+    Session::open(cluster, 0, &[open_checkpoint("aside", Some(ROOMY))]);
 
     cluster.hosts.lan().heal_all();
-    for session in [&mut holder, &mut majority, &mut third] {
+    for session in [&mut neighbour, &mut majority, &mut third] {
         wait_until("each node has the majority's value", || session.read("s") == b"majority");
     }
-    assert_eq!(Session::open(cluster, 1, &[open_checkpoint("aside", None)]).read("s"), b"kept");
+    Session::open(cluster, 1, &[open_checkpoint("aside", None)]);
     assert!(matches!(third.insist(&get()), Ok(Reply::Message(received)) if received.message.data == b"majority"));
     let rival = neighbour.insist(&lock(3, EXCLUSIVE));
-    if majority.call(unlock(1)).is_ok() {
-        assert_eq!(rival, Err(Error::Timeout));
-        assert_eq!(neighbour.insist(&lock(4, EXCLUSIVE)), GRANTED);
-    }
+    assert_eq!(rival, Err(Error::Timeout));
+    majority.call(unlock(1)).unwrap();
+    assert_eq!(neighbour.insist(&lock(4, EXCLUSIVE)), GRANTED);
 }
 
 pub(crate) fn a_power_loss_closes_handles(cluster: &mut Ais) {

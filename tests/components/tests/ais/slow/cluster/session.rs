@@ -65,6 +65,11 @@ impl Session {
         self.receive::<Answer>(|reader| reader.take(FRAME_MAX).unwrap()).outcome
     }
 
+    /// Waits until aisd has ended the session.
+    pub(crate) fn await_end(&mut self) {
+        assert_eq!(self.stream.read(&mut [0]).expect("aisd ends the session"), 0);
+    }
+
     /// Makes a call with timeout 0.
     pub(crate) fn call(&mut self, request: Request) -> Outcome {
         self.begin(Mode::WaitFor(0), request).unwrap();
