@@ -16,7 +16,6 @@ int main(void)
 	T(votequorum_setexpected(h, 2));
 	T(votequorum_setexpected(h, 5));
 	T(votequorum_setexpected(h, 4000000000u));
-	T(votequorum_setexpected(h, 0xffffffffu));
 	show(h);
 	T(votequorum_setexpected(h, 1));
 	show(h);

@@ -97,6 +97,21 @@ fn the_node_shuts_down_if_all_trackers_agree() {
 }
 
 #[test]
+fn repeated_replies_and_those_of_other_clients_do_not_outvote_a_refusal() {
+    let (mut cfg, mut host) = started();
+    track(&mut cfg, &mut host, 2);
+    track(&mut cfg, &mut host, 3);
+    request_shutdown(&mut cfg, &mut host, 1, shutdown::REQUEST);
+    for conn in [2, 2, 4] {
+        answer(&mut cfg, &mut host, conn, 1);
+        assert_eq!(host.reply(), Some((conn, response::REPLY_TO_SHUTDOWN, OK)));
+    }
+
+    answer(&mut cfg, &mut host, 3, 0);
+    assert_eq!(host.reply(), Some((1, response::TRY_SHUTDOWN, CsError::Busy as i32)));
+}
+
+#[test]
 fn a_regardless_shutdown_ignores_refusals() {
     let (mut cfg, mut host) = started();
     track(&mut cfg, &mut host, 2);

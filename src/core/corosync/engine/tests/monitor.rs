@@ -116,6 +116,23 @@ fn wd_stops_the_keepalive_when_a_process_is_not_updated() {
 }
 
 #[test]
+fn wd_follows_a_longer_poll_period() {
+    let watchdog = watchdog(60);
+    let (mut wd, mut host) = (Wd::new(watchdog.clone()), host(ServiceId::Wd));
+    host.map.set("resources.watchdog_device", "/dev/watchdog").unwrap();
+    start(&mut host, &mut wd);
+    add_process(&mut host, &mut wd, "watchdog");
+    set(&mut host, &mut wd, &format!("{PROCESS}poll_period"), 5000u64);
+
+    for second in [5, 10, 15, 19] {
+        let updated = host.now.max(1);
+        set(&mut host, &mut wd, &format!("{PROCESS}last_updated"), updated);
+        run(&mut host, &mut wd, second * SECOND);
+    }
+    assert_eq!(watchdog.borrow().kept, 6);
+}
+
+#[test]
 fn wd_keeps_the_watchdog_alive_while_a_process_is_updated() {
     let watchdog = watchdog(60);
     let (mut wd, mut host) = (Wd::new(watchdog.clone()), host(ServiceId::Wd));

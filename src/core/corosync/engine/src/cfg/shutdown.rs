@@ -60,15 +60,17 @@ impl Shutdown {
         false
     }
 
-    /// Counts a client's reply, whether the client is a tracker or not. Returns true if the node shuts down now, or
-    /// `CS_ERR_ACCESS` if no shutdown is requested.
+    /// Counts a tracker's first reply. Any other could outvote a refusal that has not arrived yet. Returns true if the node
+    /// shuts down now, or `CS_ERR_ACCESS` if no shutdown is requested.
     pub(crate) fn count_reply(&mut self, host: &mut dyn Host, conn: ConnId, yes: bool) -> Result<bool, CsError> {
         if self.requester.is_none() {
             return Err(CsError::Access);
         }
-        *(if yes { &mut self.yes } else { &mut self.no }) += 1;
-        if let Some(answer) = self.trackers.get_mut(&conn) {
+        if self.requester != Some(conn)
+            && let Some(answer @ None) = self.trackers.get_mut(&conn)
+        {
             *answer = Some(yes);
+            *(if yes { &mut self.yes } else { &mut self.no }) += 1;
         }
         Ok(self.decide(host))
     }

@@ -199,6 +199,9 @@ impl Wd {
         let last = change.key.rsplit('.').next().unwrap_or_default();
         if let Some(resource) = self.resources.get_mut(prefix) {
             if change.new.is_some() {
+                if last == "poll_period" {
+                    resource.read_period(host, prefix);
+                }
                 if last != "last_updated" && last != "current" {
                     resource.apply_config(host, prefix);
                 }
@@ -220,17 +223,8 @@ impl Resource {
     /// Reads the resource's keys; returns false if one is missing. Delays the first check, so that the monitoring
     /// process can start.
     fn start(&mut self, host: &mut dyn Host, prefix: &str) -> bool {
-        match host.map().u64(&format!("{prefix}poll_period")) {
-            None => {
-                let set = host.map().set(&format!("{prefix}poll_period"), self.period);
-                if set.is_err() {
-                    log!(host, LOG, Warning, "Could not set poll_period for resource {}.", self.name);
-                }
-            }
-            Some(period) if PERIODS.contains(&period) => self.period = period,
-            Some(period) => {
-                log!(host, LOG, Warning, "Could NOT use poll_period:{period} ms for resource {}", self.name);
-            }
+        if !self.read_period(host, prefix) && host.map().set(&format!("{prefix}poll_period"), self.period).is_err() {
+            log!(host, LOG, Warning, "Could not set poll_period for resource {}.", self.name);
         }
         if self.read_keys(host, prefix).is_none() {
             return false;
@@ -238,6 +232,17 @@ impl Resource {
         host.arm(self.timer, (self.period * 2).max(PERIOD_DEFAULT) * MILLIS);
         // the reference uses the first line of its state table for this step
         self.state.set(host, LOG, &self.name, Event::ConfigChanged, State::Running);
+        true
+    }
+
+    /// Reads `poll_period`, and keeps the old period if it is out of range. Returns false if the key is missing.
+    fn read_period(&mut self, host: &mut dyn Host, prefix: &str) -> bool {
+        let Some(period) = host.map().u64(&format!("{prefix}poll_period")) else { return false };
+        if PERIODS.contains(&period) {
+            self.period = period;
+        } else {
+            log!(host, LOG, Warning, "Could NOT use poll_period:{period} ms for resource {}", self.name);
+        }
         true
     }
 
@@ -257,7 +262,7 @@ impl Resource {
     }
 
     /// Reads `recovery` and `state` again. Stops monitoring if the state is "stopped" or a key is missing, else
-    /// restarts it. Like the reference, ignores a new `poll_period`.
+    /// restarts it.
     fn apply_config(&mut self, host: &mut dyn Host, prefix: &str) {
         let Some(state) = self.read_keys(host, prefix) else {
             self.state.set(host, LOG, &self.name, Event::ConfigChanged, State::Stopped);

@@ -73,7 +73,7 @@ pub fn needed(nodes: &Nodes, tally: Tally, expected: u32, rules: Rules) -> u32 {
     if rules.two_node && tally.voters <= 2 {
         return 1;
     }
-    let majority = |votes: u32| votes.wrapping_add(2) / 2;
+    let majority = |votes: u32| votes / 2 + 1;
     let needed = majority(expected).max(majority(tally.votes));
     if rules.decrease { needed } else { needed.max(rules.current.into()) }
 }
@@ -142,7 +142,9 @@ mod tests {
     #[test]
     fn quorum_needs_more_than_half_of_the_expected_or_present_votes() {
         let rules = Rules::default();
-        for (count, expected, quorum) in [(1, 1, 1), (1, 2, 2), (2, 3, 2), (1, 4, 3), (5, 5, 3), (7, 5, 4)] {
+        for (count, expected, quorum) in
+            [(1, 1, 1), (1, 2, 2), (2, 3, 2), (1, 4, 3), (5, 5, 3), (7, 5, 4), (1, u32::MAX, 1 << 31)]
+        {
             assert_eq!(votes_needed(count, expected, rules), quorum, "{count} of {expected}");
         }
     }
