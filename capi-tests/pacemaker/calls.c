@@ -29,6 +29,8 @@
 
 static xmlNode *xml = NULL;
 static char *original = NULL;
+/* Whether the current report's status is left out, because upstream's can be 0 after a failure. */
+static bool hides_status = false;
 
 /* Attributes whose values depend on the time or on the process. */
 static const char *const varying[] = {
@@ -64,7 +66,8 @@ print_tree(const xmlNode *node, int depth)
     for (const xmlAttr *attribute = node->properties; attribute != NULL; attribute = attribute->next) {
         const char *name = (const char *) attribute->name;
         bool is_failure_time = (strcmp(name, "value") == 0) && g_str_has_prefix(shown(crm_element_value(node, "name")), "last-failure");
-        const char *value = (is_failure_time || g_strv_contains(varying, name)) ? "..." : shown(crm_element_value(node, name));
+        bool is_hidden = hides_status && (strcmp((const char *) node->name, "status") == 0);
+        const char *value = (is_failure_time || is_hidden || g_strv_contains(varying, name)) ? "..." : shown(crm_element_value(node, name));
 
         /* a client's name ends with its process id */
         printf(" %s=%.*s", name, (int) strcspn(value, (strcmp(name, "client") == 0) ? "." : ""), value);
@@ -94,6 +97,9 @@ static void
 show(const char *call, int rc)
 {
     printf("%s = %s\n", call, pcmk_rc_name(rc));
+#ifndef PACEMAKER_3
+    hides_status = (rc != pcmk_rc_ok);
+#endif
     if (xml != NULL) {
         print_tree(xml, 1);
         free_xml(xml);
@@ -292,9 +298,12 @@ run_simulations(void)
 
 /* Makes each kind of request that needs a CIB. */
 static void
-read_cib(void)
+read_cib(bool is_readable)
 {
-    CALL(pcmk_status(&xml));
+    /* without a CIB, upstream's succeeds */
+    if (is_readable) {
+        CALL(pcmk_status(&xml));
+    }
     CALL(pcmk_list_nodes(&xml, NULL));
     CALL(pcmk_list_nodes(&xml, "remote"));
     CALL(pcmk_list_nodes(&xml, "guest"));
@@ -469,7 +478,7 @@ static void
 use_file(void)
 {
     explain_codes();
-    read_cib();
+    read_cib(true);
     check_rules();
     compute_digests();
     run_simulations();
@@ -480,14 +489,14 @@ use_file(void)
     change_and_verify();
 #endif
     setenv("CIB_file", "missing.xml", 1);
-    read_cib();
+    read_cib(false);
 }
 
 static void
 use_host(bool has_cluster)
 {
     ask_daemons();
-    read_cib();
+    read_cib(has_cluster);
 #ifdef PACEMAKER_3
     fence();
     if (has_cluster) {
@@ -520,6 +529,10 @@ pass_bad_arguments(void)
     CALL(pcmk_ticket_set_attr(&xml, "east", table_of("no name", "1"), true));
     CALL(pcmk_ticket_set_attr(&xml, "east", table_of("id", "west"), true));
 #endif
+
+    setenv("CIB_file", "missing.xml", 1);
+    int rc = pcmk_status(&xml);
+    printf("without a CIB: %s, status %s\n", pcmk_rc_name(rc), crm_element_value(xmlLastElementChild(xml), "code"));
 }
 
 int

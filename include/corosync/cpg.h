@@ -261,13 +261,13 @@ cs_error_t cpg_leave(
  * Sends a message to the group that this connection joined. The message consists of the `iov_len` pieces of `iovec`, at most 63.
  * All members, including the sender, receive it in the same order as all other messages and changes of the group. Every
  * `guarantee` is delivered as CPG_TYPE_AGREED. For a message without fragmentation, see cpg_max_atomic_msgsize_get(), the call
- * does not wait for a reply from the daemon. Without a membership, it also returns CS_OK, and the message is dropped.
+ * does not wait for a reply from the daemon.
  *
  * CS_ERR_BAD_HANDLE: `handle` is invalid or was finalized.
  * CS_ERR_TRY_AGAIN: the daemon has no room now, or a ring is forming; send it again later.
  * CS_ERR_INVALID_PARAM: `iovec` is null, or there are too many pieces.
  * CS_ERR_INTERRUPT: the group changed between the fragments of a long message; it was not delivered.
- * CS_ERR_NOT_EXIST: the message is long, and this connection is not a member.
+ * CS_ERR_NOT_EXIST: this connection is not a member.
  * CS_ERR_TOO_BIG: the message has 4 GiB or more.
  * CS_ERR_LIBRARY: the connection was lost, usually because the daemon has ended.
  */

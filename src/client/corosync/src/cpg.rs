@@ -11,6 +11,7 @@ use core_types::RingId;
 use core_types::mar::{RequestHeader, ResponseHeader};
 use std::collections::BTreeMap;
 use std::ops::Deref;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::sleep;
 use std::time::Duration;
 use sys_lock::{Guard, Lock};
@@ -35,6 +36,8 @@ const FRAGMENT_RETRY_DELAY: Duration = Duration::from_millis(10);
 /// A connection to the cpg service.
 pub struct Cpg {
     connection: Connection,
+    /// Whether a group was joined and not left. The daemon drops other clients' messages without a reply.
+    has_group: AtomicBool,
     flags: u32,
     /// Messages of which only some fragments have arrived, by the sender's node id and process id.
     assemblies: Lock<BTreeMap<(u32, u32), Reassembler>>,
@@ -123,7 +126,7 @@ impl Cpg {
     /// Connects with flags for each join. With [`FLAG_INITIAL_TOTEM_CONF`], an [`Event::Ring`] reports the current ring.
     pub fn connect_with_flags(flags: u32) -> Result<Self, CsError> {
         let connection = Connection::open(SERVICE, crate::REQUEST_MAX)?;
-        Ok(Cpg { connection, flags, assemblies: Lock::default() })
+        Ok(Cpg { connection, has_group: AtomicBool::new(false), flags, assemblies: Lock::default() })
     }
 
     /// Joins a group. A connection can be in one group, and a process can be in a group only once.
@@ -131,12 +134,17 @@ impl Cpg {
     /// Retries without a limit while the daemon reports that the connection is still leaving a group.
     /// With the reference's daemon this never ends, because it never lets a connection join again.
     pub fn join(&self, group: GroupName) -> Result<(), CsError> {
+        // another thread may get the join's event, and send, before this call returns
+        let had_group = self.has_group.swap(true, Ordering::SeqCst);
         self.retry_while_busy(JoinRequest::new(group, std::process::id(), self.flags).as_bytes())
+            .inspect_err(|_| self.has_group.store(had_group, Ordering::SeqCst))
     }
 
     /// Leaves a group. Waits for a pending join.
     pub fn leave(&self, group: GroupName) -> Result<(), CsError> {
-        self.retry_while_busy(LeaveRequest::new(group, std::process::id()).as_bytes())
+        self.retry_while_busy(LeaveRequest::new(group, std::process::id()).as_bytes())?;
+        self.has_group.store(false, Ordering::SeqCst);
+        Ok(())
     }
 
     /// Repeats a request, without a pause or a limit, until the daemon's result is not `CS_ERR_BUSY`. Returns that
@@ -175,11 +183,16 @@ impl Cpg {
 
     /// Multicasts a message to the group, as `cpg_mcast_joined` does. `pieces` are the buffers that it consists of. Does not wait for a reply
     /// unless it is longer than [`ATOMIC_MAX`]. `CS_ERR_TRY_AGAIN` if the daemon is short of room,
-    /// `CS_ERR_INVALID_PARAM` for more than [`PIECES_MAX`] buffers.
+    /// `CS_ERR_INVALID_PARAM` for more than [`PIECES_MAX`] buffers, `CS_ERR_NOT_EXIST` without a group.
     pub fn mcast(&self, guarantee: u32, pieces: &[&[u8]]) -> Result<(), CsError> {
         if pieces.len() > PIECES_MAX {
             return Err(CsError::InvalidParam);
         }
+        if !self.has_group.load(Ordering::SeqCst) {
+            // the end of the daemon is the more useful error
+            return self.local_node().and(Err(CsError::NotExist));
+        }
+
         let length = pieces.iter().map(|piece| piece.len()).sum::<usize>();
         if length > ATOMIC_MAX {
             return self.mcast_fragments(guarantee, pieces, length);

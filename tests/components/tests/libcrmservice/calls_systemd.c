@@ -118,5 +118,20 @@ int main(int argc, char **argv)
     printf("-- queued\n");
     run("systemd", "queued", "start", 60000);
     run("systemd", "queued", "monitor", 60000);
+
+    /* upstream's library aborts in a synchronous restart */
+    const char *libraries = getenv("LD_LIBRARY_PATH");
+    for (int i = 0; i < 2 && libraries != NULL && *libraries != '\0'; i++) {
+        op = unit("systemd", i ? "queued" : "failing", "restart", 0, 60000);
+        services_action_sync(op);
+        show("awaited", op);
+        services_action_free(op);
+        if (i) {
+            op = unit("systemd", "queued", "monitor", 0, 60000);
+            services_action_sync(op);
+            show("awaited", op);
+            services_action_free(op);
+        }
+    }
     return 0;
 }

@@ -33,4 +33,5 @@ create web systemd
 create nosuch service
 run crm_resource -r nosuch --force-check
 echo "asked:"
-grep -v queued /run/calls
+# only Systole's library asks for a unit's state after its job
+awk '!/queued|failing/ && !(after_job && /^Get .* ActiveState$/); { after_job = /^(Start|Stop|Restart)Unit / }' /run/calls

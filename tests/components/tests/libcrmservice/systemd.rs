@@ -17,6 +17,17 @@ fn serve_as_systemd() {
     system_components::systemd::serve(&std::env::var(SYSTEMD).expect("a test starts this program"));
 }
 
+/// Returns the wanted lines of a text, and the rest.
+fn take_lines(text: &str, is_wanted: impl Fn(&&str) -> bool) -> (String, String) {
+    let (found, rest): (Vec<&str>, Vec<&str>) = text.lines().partition(is_wanted);
+    (found.concat(), rest.join("\n"))
+}
+
+/// Returns whether a line is the result of a start or restart whose job fails. Upstream's library reports a success.
+fn is_failed_start(line: &&str) -> bool {
+    line.contains("start class=systemd agent=failing ")
+}
+
 #[test]
 fn units_are_the_same_on_both_libraries() {
     let needed = ["/usr/include/pacemaker/crm/services.h", "/usr/sbin/crm_resource", "/usr/bin/dbus-daemon"];
@@ -27,13 +38,19 @@ fn units_are_the_same_on_both_libraries() {
     let (program, this) = (program.display().to_string(), this.display().to_string());
     let (reference, systole) = common::both(SESSION, &[&program, &this, system_components::systemd::BUS], &library);
     assert!(reference.lines().count() > 300, "{reference}");
+
+    let (reference_failures, reference) = take_lines(&reference, is_failed_start);
+    let (systole_failures, systole) = take_lines(&systole, is_failed_start);
+    assert_eq!(reference_failures.matches(" rc=0 ").count(), 2, "{reference_failures}");
+    assert_eq!(systole_failures.matches(" rc=7 ").count(), 3, "{systole_failures}");
+
+    let (awaited, systole) = take_lines(&systole, |line| line.starts_with("awaited: "));
+    assert_eq!(awaited.matches(" agent=queued rc=0 ").count(), 2, "{awaited}");
+
     // a start of a unit that waits for another one: in the reference, it ends before the job begins
     let is_state = |line: &&str| line.contains(" agent=queued ") && !line.contains(" action=start ");
-    let split = |text: &str| -> (String, String) {
-        let (found, rest): (Vec<&str>, Vec<&str>) = text.lines().partition(is_state);
-        (found.concat(), rest.join("\n"))
-    };
-    let ((reference_state, reference), (systole_state, systole)) = (split(&reference), split(&systole));
+    let (reference_state, reference) = take_lines(&reference, is_state);
+    let (systole_state, systole) = take_lines(&systole, is_state);
     assert!(
         reference_state.contains(" rc=7 ") && systole_state.contains(" rc=0 "),
         "{reference_state}, {systole_state}"

@@ -35,6 +35,10 @@ fn bad_arguments_are_refused() {
 
         let outcome = Outcome::of(&run.expect("the program starts"));
         assert_eq!(outcome.stdout.matches(" = EINVAL\n").count(), if generation.is_3() { 7 } else { 2 }, "{outcome:?}");
+
+        let unreadable = outcome.stdout.lines().find(|line| line.starts_with("without a CIB: ")).expect("a result");
+        assert!(!unreadable.contains("pcmk_rc_ok"), "{unreadable}");
+        assert!(!unreadable.ends_with("status 0"), "{unreadable}");
     }
 }
 

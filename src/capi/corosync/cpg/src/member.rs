@@ -36,7 +36,7 @@ unsafe extern "C-unwind" fn cpg_leave(handle: u64, name: *const CpgName) -> u32 
 }
 
 /// Sends a message of at most 63 pieces to the group that this handle joined. Returns CS_ERR_TRY_AGAIN if there is no room
-/// now; then nothing was sent.
+/// now; then nothing was sent. CS_ERR_NOT_EXIST without a group.
 ///
 /// # Safety
 /// `pieces` is null or valid for reads of `count` entries. Each entry describes bytes that are valid for reads.

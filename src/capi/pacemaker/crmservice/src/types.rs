@@ -66,6 +66,8 @@ pub(crate) struct UnitJob {
     pub(crate) number: u32,
     /// The result of the action, while the unit's job is still running.
     pub(crate) result: Option<Outcome>,
+    /// Whether that job has ended, and the pending call asks for the unit's state.
+    pub(crate) is_checking: bool,
     /// The timer for the next call.
     pub(crate) retry: Option<Source>,
     pub(crate) _timeout: Source,

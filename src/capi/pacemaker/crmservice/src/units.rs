@@ -1,8 +1,8 @@
 //! Runs actions on systemd units over the system bus.
 //!
 //! Counterpart: `lib/services/systemd.c` (2.1.5). `core_agents` defines the calls and the meaning of the replies. The process has
-//! one connection. If the first attempt finds no bus, no further attempts are made. An asynchronous start or stop ends together
-//! with systemd's job. In the reference it ends when that job begins, so that the unit may not have its new state yet.
+//! one connection. If the first attempt finds no bus, no further attempts are made. A start or stop ends together with systemd's
+//! job, and fails with it. In the reference it succeeds when that job begins, so that the unit may never reach its new state.
 
 use crate::results;
 use crate::types::{Job, Op, Progress, UnitJob};
@@ -18,13 +18,15 @@ use std::ffi::CStr;
 use std::mem::ManuallyDrop;
 use std::os::fd::AsFd;
 use std::rc::Rc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use sys_systemd::{Bus, Received, TIMEOUT, no_reply};
 
 /// Milliseconds that an action may take beyond its timeout.
 const GRACE: u32 = 5000;
 /// Milliseconds until a call is repeated while systemd is away from the bus or a job is running.
 const RETRY_DELAY: u32 = 1000;
+/// Time between a synchronous action's queries for its job.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const EXECUTE: &CStr = c"services__execute_systemd";
 
 /// The recipient of a reply.
@@ -246,20 +248,61 @@ fn start_action(op: Op) -> Option<Outcome> {
             bus.watch_jobs();
         }
         let timeout = Source::after(op.timeout.get().cast_unsigned().saturating_add(GRACE), move || on_timeout(op));
-        let job = UnitJob { unit, number: 0, result: None, retry: None, _timeout: timeout };
+        let job = UnitJob { unit, number: 0, result: None, is_checking: false, retry: None, _timeout: timeout };
         return send_call(op, &bus, job, call);
     }
     loop {
         let reply = call_and_wait(&bus, &call, reply_timeout(op));
         log_refusal(op, &reply);
         match unit.next(reply) {
-            UnitStep::Done(outcome) => return Some(outcome),
+            UnitStep::Done(outcome) => return Some(await_job(op, &bus, &unit, outcome)),
             UnitStep::Call(change, next) => {
                 apply_override(op, &bus, change);
                 call = next;
             }
             UnitStep::Repeat => {}
         }
+    }
+}
+
+/// Blocks until the job of a synchronous action has ended, if it has one, and returns the action's result.
+fn await_job(op: Op, bus: &Bus, unit: &UnitAction, accepted: Outcome) -> Outcome {
+    let Some((job_query, state_query)) = unit.job_query().zip(state_query(unit)) else { return accepted };
+    let limit = reply_timeout(op);
+    let start = Instant::now();
+
+    while is_job_open(unit, &call_and_wait(bus, &job_query, limit)) {
+        if start.elapsed() >= limit {
+            return timeout_outcome(op);
+        }
+        std::thread::sleep(POLL_INTERVAL);
+    }
+    judge_job(op, accepted, &call_and_wait(bus, &state_query, limit))
+}
+
+/// Returns whether an action's job may still be open, by the reply to its query.
+fn is_job_open(unit: &UnitAction, reply: &UnitAnswer) -> bool {
+    reply.is_off_bus() || matches!(reply, UnitAnswer::Path(open) if Some(open.as_str()) == unit.job())
+}
+
+/// Returns the call for the state of a unit whose action has a job.
+fn state_query(unit: &UnitAction) -> Option<UnitCall> {
+    let UnitCall::Job(object) = unit.job_query()? else { return None };
+    Some(UnitCall::Property(object, "ActiveState"))
+}
+
+/// Returns the result of an action whose job has left the unit in a state. A unit may be inactive after its start, if its
+/// program has done its work.
+fn judge_job(op: Op, accepted: Outcome, state: &UnitAnswer) -> Outcome {
+    let UnitAnswer::Text(state) = state else {
+        return Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Error, "Could not get the unit's state from DBus");
+    };
+
+    let is_stop = op.action.text().is_some_and(|action| action == "stop");
+    match (is_stop, state.as_str()) {
+        (false, "failed") => Outcome::with_reason(ocf::NOT_RUNNING, ExecStatus::Done, state.as_str()),
+        (true, "active") => Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Done, state.as_str()),
+        _ => accepted,
     }
 }
 
@@ -321,8 +364,16 @@ fn send_call(op: Op, bus: &Bus, mut job: UnitJob, call: UnitCall) -> Option<Outc
 fn handle_action_reply(op: Op, reply: UnitAnswer) {
     let Some(Job::Unit(mut job)) = op.private().job.take() else { return };
     if let Some(result) = job.result.take() {
-        let is_open = matches!(&reply, UnitAnswer::Path(open) if Some(open.as_str()) == job.unit.job());
-        return if is_open || reply.is_off_bus() { wait_for_job(op, *job, result) } else { finish_action(op, &result) };
+        let was_checking = std::mem::take(&mut job.is_checking);
+        if is_job_open(&job.unit, &reply) {
+            wait_for_job(op, *job, result);
+        } else if was_checking {
+            finish_action(op, &judge_job(op, result, &reply));
+        } else {
+            job.result = Some(result);
+            check_unit(op, *job);
+        }
+        return;
     }
     log_refusal(op, &reply);
     match job.unit.next(reply) {
@@ -375,25 +426,37 @@ fn schedule_retry(op: Op, mut job: UnitJob) {
     op.private().job.replace(Some(Job::Unit(Box::new(job))));
 }
 
-/// Ends the action that waited for a systemd job, with the result that was stored for it.
+/// Asks for the state in which an action's job has left its unit.
+fn check_unit(op: Op, mut job: UnitJob) {
+    with_systemd(|systemd| systemd.jobs.retain(|_, other| *other != op));
+    job.retry = None;
+    job.is_checking = true;
+
+    let call = state_query(&job.unit);
+    send_next_call(op, job, None, call);
+}
+
+/// Continues the action that waited for a systemd job.
 fn on_job_removed(op: Op) {
-    let Some(Job::Unit(mut job)) = op.private().job.take() else { return };
+    let Some(Job::Unit(job)) = op.private().job.take() else { return };
     with_systemd(|systemd| systemd.pending.remove(&job.number));
-    if let Some(result) = job.result.take() {
-        drop(job);
-        finish_action(op, &result);
-    }
+    check_unit(op, *job);
 }
 
 /// Ends an action that exceeded its timeout and [`GRACE`].
 fn on_timeout(op: Op) {
     abandon_request(op);
+    results::set(op, &timeout_outcome(op));
+    op.end();
+}
+
+/// Logs an action's timeout, and returns its result.
+fn timeout_outcome(op: Op) -> Outcome {
     let (action, agent) = (op.action.text().unwrap_or_default(), op.agent.text().unwrap_or_default());
     let resource = op.rsc.text().unwrap_or_else(|| "(null)".to_owned());
     log!(Info, c"systemd_timeout_callback", "{action} action for systemd unit {agent} named '{resource}' timed out");
     let reason = format!("{action} action for systemd unit {agent} did not complete in time");
-    results::set(op, &Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Timeout, reason));
-    op.end();
+    Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Timeout, reason)
 }
 
 /// Drops an action's job and timers, so that later replies and signals of systemd for it are ignored. Does not notify

@@ -73,9 +73,8 @@ fn show_status(report: &mut Report) -> Outcome {
         Err(Unavailable::Launcher(error)) => {
             return Err(explain(report, Asked::Launcher, error, OPTIONAL_DAEMON_TIMEOUT));
         }
-        // upstream returns success for these, and only the report has the error
-        Err(Unavailable::Cib(error)) => _ = report.explain(NO_CIB, error),
-        Err(Unavailable::Schema(refusal)) => _ = report.refuse_schema(refusal),
+        Err(Unavailable::Cib(error)) => return Err(report.explain(NO_CIB, error)),
+        Err(Unavailable::Schema(refusal)) => return Err(report.refuse_schema(refusal)),
     }
     Ok(())
 }

@@ -3,10 +3,7 @@
 use capi_ffi::pacemaker::{log_line_of, text};
 use capi_scheduling::items;
 use core_admin::report::LibraryForm;
-use core_messages::{
-    exit,
-    results::{self, Code, RC_ERROR, RC_NO_INPUT, RC_SCHEMA_VALIDATION},
-};
+use core_messages::results::{self, Code, RC_ERROR, RC_NO_INPUT, RC_SCHEMA_VALIDATION};
 use core_status::Markup;
 use core_types::{Change, LogLine, Release};
 use core_xml::{Document, Limits};
@@ -171,8 +168,7 @@ impl Report {
     /// Returns the document. Logs the reason and returns `None` if it is beyond the limits for XML.
     fn finish(self, code: c_int) -> Option<Document> {
         let Report { markup, release, has_operations, errors } = self;
-        let exit =
-            if release.has(Change::LibraryReportsLikeTools) { results::exit_code(code, release) } else { exit::OK };
+        let exit = results::exit_code(code, release);
 
         let parsed = Document::parse_owned(markup.into_result(exit, &errors), Limits::any_width());
         let parsed =

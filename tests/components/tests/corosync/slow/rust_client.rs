@@ -48,6 +48,23 @@ fn the_examples_receive_their_own_message() {
 }
 
 #[test]
+fn a_message_without_a_group_is_refused() {
+    with_each_daemon("a_message_without_a_group_is_refused", |daemon| {
+        let group = corosync_client::cpg::GroupName::new(b"brief").expect("a short name");
+        let cpg = retry(TIMEOUT, Cpg::connect).expect("a connection");
+        assert_eq!(retry(TIMEOUT, || cpg.try_send(b"early")), Err(CsError::NotExist));
+
+        retry(TIMEOUT, || cpg.join(group)).expect("a join");
+        retry(TIMEOUT, || cpg.try_send(b"in time")).expect("a message");
+        retry(TIMEOUT, || cpg.leave(group)).expect("a leave");
+        assert_eq!(retry(TIMEOUT, || cpg.try_send(b"late")), Err(CsError::NotExist));
+
+        drop(cpg);
+        daemon.stop(Signal::SIGTERM);
+    });
+}
+
+#[test]
 fn the_examples_follow_quorum_until_the_daemon_exits() {
     with_each_daemon("the_examples_follow_quorum_until_the_daemon_exits", |daemon| {
         let examples = [env!("CARGO_BIN_EXE_example-follow-quorum"), env!("CARGO_BIN_EXE_example-follow-quorum-tokio")];
