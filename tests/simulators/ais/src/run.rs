@@ -107,9 +107,13 @@ impl Run {
             4..8 if program < self.programs.len() => self.kill(program)?,
             8..20 => self.network.advance(SECOND / 5),
             20..90 => self.network.deliver_quorum(node),
-            // holders take their time, so that faults and rivals meet them
-            110..250 if self.programs.get(program).is_some_and(|program| program.lock.is_some()) => {}
-            90..250 if program < self.programs.len() => self.turn(program)?,
+            90..250 if program < self.programs.len() => {
+                self.read_answer(program)?;
+                // holders take their time, so that faults and rivals meet them
+                if self.programs[program].lock.is_none() || self.random.permille(150) {
+                    self.turn(program)?;
+                }
+            }
             90..250 if is_running => {
                 let client = self.network.connect(node);
                 self.programs.push(Program {
