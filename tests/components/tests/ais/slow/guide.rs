@@ -1,4 +1,4 @@
-//! Builds the counter of `docs/guide/ais.md` with the page's command, and cuts the power of its node.
+//! Builds the counter of `docs/guide/ais.md` with the page's command, and cuts its node's network, and then the next one's power.
 
 use std::{fs, path::Path};
 use testkit::{
@@ -15,11 +15,12 @@ fn code_block<'a>(page: &'a str, language: &str) -> &'a str {
 /// Returns the numbers that a counter has printed, or `None` until it has started.
 fn counted(log: &Path) -> Option<Vec<u64>> {
     let text = fs::read_to_string(log).expect("a log");
-    Some(text.strip_prefix("standby\n")?.lines().map(|line| line.parse().expect(line)).collect())
+    let numbers = text.strip_prefix("standby\n")?.lines().take_while(|line| !line.starts_with("saCkpt"));
+    Some(numbers.map(|line| line.parse().expect(line)).collect())
 }
 
 #[test]
-fn the_standby_continues_the_count_after_a_power_loss() {
+fn the_standby_continues_the_count_after_a_split_and_after_a_power_loss() {
     if !can_run() {
         return;
     }
@@ -40,10 +41,26 @@ fn the_standby_continues_the_count_after_a_power_loss() {
     assert_eq!(await_numbers(&active, 3)[..3], [1, 2, 3]);
     assert!(await_numbers(&standby, 0).is_empty());
 
-    cluster.hosts.power_off(0);
-    let after = await_numbers(&standby, 2);
-    let last = await_numbers(&active, 3).pop().expect("a number");
-    // the power may go during a write, or between it and its line
-    assert!((last..=last + 2).contains(&after[0]), "{after:?} follows {last}");
-    assert_eq!(after[1], after[0] + 1);
+    let assert_continues = |old: &Path, new: &Path| {
+        let after = await_numbers(new, 2);
+        let last = await_numbers(old, 2).pop().expect("a number");
+        // the fault may come during a write, or between it and its line
+        assert!((last + 1..=last + 2).contains(&after[0]), "{after:?} follows {last}");
+        assert_eq!(after[1], after[0] + 1);
+    };
+
+    // The counter only uses its checkpoint's handle, which must end with its lock.
+    cluster.hosts.lan().split(&[0]);
+    assert_continues(&active, &standby);
+    let output = fs::read_to_string(&active).expect("a log");
+    assert!(output.ends_with(": error 2\n"), "{output}");
+
+    cluster.hosts.lan().heal_all();
+    let third = cluster.spawn(0, &counter, &[]);
+    let script = "corosync-quorumtool -s | grep -q '^Total votes: *3 *$'";
+    wait_until("the first node is back", || testkit::pacemaker::shell(&cluster.host(0), script).success());
+    await_numbers(&third, 0);
+    await_numbers(&standby, await_numbers(&standby, 2).len() + 2);
+    cluster.hosts.power_off(1);
+    assert_continues(&standby, &third);
 }

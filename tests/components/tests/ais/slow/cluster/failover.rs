@@ -1,9 +1,11 @@
 //! A component on three nodes under Debian's pacemaker.
 
+use crate::slow::cluster::faults::GRANTED;
 use crate::slow::cluster::session::{Session, compile};
-use ais_sim::requests::name;
+use ais_sim::SECOND;
+use ais_sim::requests::{EXCLUSIVE, HANDLE, lock, name, open_resource};
 use core_ais_messages::amf::{self, ClusterRequest, HaState};
-use core_ais_messages::{Reply, Request};
+use core_ais_messages::{Error, Mode, Reply, Request};
 use std::fs;
 use testkit::{
     ais::{Ais, Build},
@@ -65,6 +67,28 @@ fn take_active(cluster: &Ais, hosts: &mut Vec<usize>) -> usize {
         has_state(hosts[0], HaState::Active) && hosts[1..].iter().all(|host| has_state(*host, HaState::Standby))
     });
     hosts.remove(0)
+}
+
+/// Fencing is on, but has no device, so it waits for the administrator.
+pub(crate) fn a_lost_holder_keeps_its_lock_until_it_is_fenced(cluster: &mut Ais) {
+    for host in 0..3 {
+        cluster.spawn(host, "env".as_ref(), &["PCMK_stderr=yes", PACEMAKER]);
+    }
+    let all_joined = r#"[ $(cibadmin -Q -o status | grep -c 'expected="member"') = 3 ]"#;
+    for host in [1, 2] {
+        wait_until("all nodes have joined", || shell(&cluster.host(host), all_joined).success());
+    }
+
+    let [mut holder, mut waiter] = [0, 1].map(|host| Session::open(cluster, host, &[open_resource(HANDLE, "disk")]));
+    assert_eq!(holder.insist(&lock(1, EXCLUSIVE)), GRANTED);
+    cluster.hosts.power_off(0);
+
+    // the new ring and the lease take 21 s together
+    waiter.begin(Mode::WaitFor(30 * SECOND), lock(1, EXCLUSIVE)).unwrap();
+    assert_eq!(waiter.finish(), Err(Error::Timeout));
+
+    wait_until("the fencing is confirmed", || shell(&cluster.host(1), "stonith_admin --confirm n1").success());
+    wait_until("the waiter has the lock", || waiter.call(lock(1, EXCLUSIVE)) == GRANTED);
 }
 
 pub(crate) fn trial(cluster: &mut Ais, build: &Build) {

@@ -11,7 +11,7 @@ use testkit::{
     waiting::wait_until,
 };
 
-const GRANTED: Outcome = Ok(Reply::Lock(lck::Status::Granted));
+pub(crate) const GRANTED: Outcome = Ok(Reply::Lock(lck::Status::Granted));
 
 /// Returns how often a step's program runs. Ten times make 10,000 writes and more than 1,000 holders.
 fn repeats() -> u32 {
@@ -75,18 +75,15 @@ pub(crate) fn killed_holders_cause_no_double_grant(cluster: &Ais, build: &Build)
 /// The minority has the lowest node id and the lock.
 pub(crate) fn the_majority_wins(cluster: &Ais) {
     let opens = [open_checkpoint("split", Some(ROOMY)), open_resource(HANDLE, "split")];
-    let [mut holder, mut writer, mut majority, mut third] =
+    let [mut holder, mut neighbour, mut majority, mut third] =
         [0, 0, 1, 2].map(|host| Session::open(cluster, host, &opens));
-    writer.call(create_section("s", "before")).unwrap();
+    holder.call(create_section("s", "before")).unwrap();
     third.call(open_queue(HANDLE, "split", 99, TIME_END)).unwrap();
     assert_eq!(holder.call(lock(1, EXCLUSIVE)), GRANTED);
 
     cluster.hosts.lan().split(&[0]);
-    // both sessions belong to this process
     holder.await_end();
-    writer.await_end();
     wait_until("the majority has the lock", || majority.call(lock(1, EXCLUSIVE)) == GRANTED);
-    let mut neighbour = Session::open(cluster, 0, &opens);
     assert_eq!(neighbour.call(lock(2, EXCLUSIVE)), Err(Error::TryAgain));
     assert_eq!(neighbour.call(send("split", "minority")), Err(Error::TryAgain));
     majority.insist(&send("split", "majority")).unwrap();

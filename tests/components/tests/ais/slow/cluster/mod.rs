@@ -43,6 +43,16 @@ fn a_standby_becomes_active_after_a_power_loss() {
 }
 
 #[test]
+fn a_lock_waits_for_pacemakers_fencing() {
+    let needed = [failover::PACEMAKER, "/usr/sbin/stonith_admin"];
+    if can_run() && testkit::needs::has_files(&needed, "pacemaker pacemaker-cli-utils") {
+        let build = Build::for_tests();
+        let cluster = &mut Ais::start(3, &Corosync::Systole.program(), build.aisd());
+        failover::a_lost_holder_keeps_its_lock_until_it_is_fenced(cluster);
+    }
+}
+
+#[test]
 fn only_permitted_and_orderly_clients_are_served() {
     on_both_corosyncs(|corosync, build| {
         let cluster = &Ais::start(1, corosync, build.aisd());
