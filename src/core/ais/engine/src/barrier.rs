@@ -28,6 +28,10 @@ pub(crate) struct Barrier {
 }
 
 impl Barrier {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.held.is_empty()
+    }
+
     /// Adds an answer that needs a pulse, and this permit.
     pub(crate) fn hold(&mut self, output: Output, permit: Permit) {
         self.must_send = true;

@@ -127,13 +127,16 @@ impl Server {
 
     /// Passes on the effect of an operation, or holds it back.
     fn pass_barrier(&mut self, output: Output, now: Stamp) {
+        // a daemon that is alone needs no pulse for a change, but an answer that waits at all may outlast the round
+        let can_answer_at_once = !self.replica.has_peers() && self.barrier.is_empty();
+
         match output {
             Output::Answer(_, Ok(Reply::Lock(lck::Status::Granted))) => {
                 self.lease.start(now);
                 // Without the permit, a lock only passes between programs of this node, and the peer still sees it as held.
                 self.barrier.hold(output, self.absences.permit());
             }
-            Output::Answer(caller, Ok(_)) if self.replica.has_peers() && self.sessions.is_lasting_change(caller) => {
+            Output::Answer(caller, Ok(_)) if !can_answer_at_once && self.sessions.is_lasting_change(caller) => {
                 self.barrier.hold(output, Permit::Changing);
             }
             _ => {

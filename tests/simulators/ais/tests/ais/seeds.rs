@@ -34,6 +34,11 @@ fn a_slow_round_does_not_make_a_state_younger_than_that_of_a_booting_node() {
 }
 
 #[test]
+fn a_lone_daemon_does_not_report_a_change_after_it_has_lost_a_merge() {
+    run(1374, None, false).unwrap();
+}
+
+#[test]
 fn the_judge_names_the_rule_that_a_flaw_breaks() {
     for (flaw, rule) in [
         (Flaw::FalseQuorum, Rule::Quorum),
