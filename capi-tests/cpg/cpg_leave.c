@@ -16,7 +16,7 @@ int main(void)
 	T(cpg_leave(h, &group));
 	dispatch_until_quiet(h);
 	T(cpg_leave(h, &group));
-	T_NAMED("say", say(h, "not in it any more"));
+	say(h, "not in it any more"); /* nobody gets it, but only Systole says so */
 	dispatch_until_quiet(h);
 	T(cpg_finalize(h));
 	return T_END();

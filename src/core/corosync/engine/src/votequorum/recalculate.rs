@@ -45,8 +45,7 @@ impl Votequorum {
         let present = self.nodes.members().count() as u32 + u32::from(device != 0);
         let expect = if options.expect_present { present } else { 0 };
         let tally = votes::tally(&self.nodes, device);
-        // The reference stores the needed votes in a byte.
-        self.needed = votes::needed(&self.nodes, tally, expect, self.rules(options.decrease)) as u8;
+        self.needed = votes::needed(&self.nodes, tally, expect, self.rules(options.decrease));
         self.nodes.set_expected_votes(expect);
         self.update_quorate(host, tally.votes);
     }
@@ -82,7 +81,7 @@ impl Votequorum {
     /// Returns whether the partition is quorate: by its `total` votes, by the tie breaker, or by `master_wins`. With
     /// enough votes, also records the lowest and the highest member for later ties.
     fn evaluate_quorum(&mut self, host: &mut dyn Host, total: u32) -> bool {
-        if u32::from(self.needed) <= total {
+        if self.needed <= total {
             let (lowest, highest) = (self.nodes.lowest(), self.nodes.highest());
             self.extremes = Some((lowest, highest));
             set_key(host, "runtime.votequorum.lowest_node_id", lowest.0);

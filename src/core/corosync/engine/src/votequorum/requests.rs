@@ -83,7 +83,7 @@ impl Votequorum {
         info.expected_votes = node.expected_votes;
         info.highest_expected = self.nodes.highest_expected();
         info.total_votes = self.nodes.votes().wrapping_add(node.cast_qdevice_votes(device).unwrap_or(0));
-        info.quorum = self.needed.into();
+        info.quorum = self.needed;
         info.flags = self.info_flags(node);
         info.qdevice_votes = device;
         info.qdevice_name = encode_name(&self.qdevice.name).unwrap_or([0; 255]);
@@ -130,7 +130,9 @@ impl Votequorum {
         let before = std::mem::replace(&mut node.votes, request.votes);
         let tally = votes::tally(&self.nodes, self.qdevice.node.votes);
         let needed = votes::needed(&self.nodes, tally, 0, self.rules(true));
-        if needed < tally.votes / 2 || needed > tally.votes {
+        // upstream's nodes would overflow
+        let is_too_high = tally.votes.checked_add(2).is_none();
+        if is_too_high || needed < tally.votes / 2 || needed > tally.votes {
             if let Some(node) = self.node_mut(id) {
                 node.votes = before;
             }

@@ -82,7 +82,7 @@ impl Votequorum {
     /// Starts last_man_standing_window if nodes left and the partition still has quorum or may get it from the tie
     /// breaker.
     fn arm_last_man_if_needed(&mut self, host: &mut dyn Host, members: usize, some_left: bool) {
-        let needed = usize::from(self.needed);
+        let needed = self.needed as usize;
         let breaks = || {
             self.settings.tie_breaker != TieBreaker::None
                 && votes::breaks_tie(&TieBreaker::Lowest, &self.nodes, self.partition())

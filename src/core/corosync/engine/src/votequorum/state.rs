@@ -27,7 +27,7 @@ pub struct Votequorum {
     pub(crate) nodes: Nodes,
     pub(crate) qdevice: Qdevice,
     /// The number of votes needed for quorum.
-    pub(crate) needed: u8,
+    pub(crate) needed: u32,
     pub(crate) quorate: bool,
     /// Whether quorum must wait for all nodes (`wait_for_all_status`).
     pub(crate) is_waiting_for_all: bool,

@@ -56,7 +56,7 @@ pub struct Rules {
     /// The expected votes that were configured.
     pub barrier: u32,
     /// The votes needed so far.
-    pub current: u8,
+    pub current: u32,
     /// Whether the needed votes may be lower than `current`.
     pub decrease: bool,
 }
@@ -75,7 +75,7 @@ pub fn needed(nodes: &Nodes, tally: Tally, expected: u32, rules: Rules) -> u32 {
     }
     let majority = |votes: u32| votes / 2 + 1;
     let needed = majority(expected).max(majority(tally.votes));
-    if rules.decrease { needed } else { needed.max(rules.current.into()) }
+    if rules.decrease { needed } else { needed.max(rules.current) }
 }
 
 /// A partition's membership, for the tie breaker.
@@ -106,7 +106,7 @@ pub fn breaks_tie(breaker: &TieBreaker, nodes: &Nodes, partition: Partition<'_>)
 
 /// Returns whether the tie breaker may be used: half of the expected votes are present (rounded down), and the missing
 /// nodes are too few for quorum.
-pub fn is_tie(nodes: &Nodes, votes: u32, needed: u8, partition: Partition<'_>) -> bool {
+pub fn is_tie(nodes: &Nodes, votes: u32, needed: u32, partition: Partition<'_>) -> bool {
     let lost = partition.previous.len() as i64 - partition.members.len() as i64;
     votes == nodes.local_node().expected_votes / 2 && lost < i64::from(needed)
 }

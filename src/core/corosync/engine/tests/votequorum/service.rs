@@ -52,6 +52,12 @@ fn events(node: &mut Node) -> Vec<(u64, i32)> {
 }
 
 #[test]
+fn the_needed_votes_do_not_overflow() {
+    let mut cluster = Cluster::new(Config { nodes: &[(1, 200), (2, 200), (3, 200)], quorum: &[] }, true);
+    assert_eq!(info_of(cluster.node(1), 1).quorum, 301);
+}
+
+#[test]
 fn info_contains_votes_and_flags_of_a_node() {
     let mut cluster = Cluster::new(PLAIN, true);
     let info = info_of(cluster.node(1), 2);
