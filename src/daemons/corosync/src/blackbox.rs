@@ -61,7 +61,7 @@ pub(crate) fn record(subsystem: &str, level: Level, text: fmt::Arguments<'_>) {
 /// Writes the flight data to a new file and points the link `fdata` to it.
 pub(crate) fn store() -> Result<(), NotStored> {
     let (mut file, mut link) = ([0; PATH_MAX], [0; PATH_MAX]);
-    let now = sys_os::local_time();
+    let now = sys_os::log_time();
     let (year, month, day) = (now.year, now.month, now.day);
     let (hour, minute, second, pid) = (now.hour, now.minute, now.second, std::process::id());
     let name = format_args!("fdata-{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}-{pid}");

@@ -158,7 +158,7 @@ impl Logger {
         if route.is_empty() {
             return;
         }
-        let now = sys_os::local_time();
+        let now = sys_os::log_time();
         let at = Stamp {
             month: now.month,
             day: now.day,

@@ -33,4 +33,4 @@ pub use schedule::{
 pub use spool::Spool;
 pub use state_file::store_file;
 pub use syslog::Syslog;
-pub use time::{LocalTime, format_time, local_time, local_time_at, text_of_time};
+pub use time::{LocalTime, format_time, local_time, local_time_at, log_time, text_of_time};

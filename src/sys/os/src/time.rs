@@ -1,4 +1,4 @@
-//! Local time, for log lines and file names.
+//! Local time, for rules, log lines and file names.
 
 use std::ffi::CString;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -44,10 +44,21 @@ impl LocalTime {
     }
 }
 
-/// Returns the current time.
+unsafe extern "C" {
+    /// Reads the machine's time zone again if its file has changed. localtime_r(3) reads it only once.
+    safe fn tzset();
+}
+
+/// Returns the current time, in the time zone that the machine has now.
 pub fn local_time() -> LocalTime {
+    tzset();
+    log_time()
+}
+
+/// Returns the current time, in the time zone that this process has read last. A log line must not wait for the zone's file.
+pub fn log_time() -> LocalTime {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    LocalTime { millis: now.subsec_millis() as u16, ..local_time_at(now.as_secs()) }
+    LocalTime { millis: now.subsec_millis() as u16, ..in_known_zone(now.as_secs()) }
 }
 
 /// Returns a time in seconds after the beginning of 1970 as ctime(3) does: `Mon Nov 23 03:27:16 2026`.
@@ -58,6 +69,11 @@ pub fn text_of_time(seconds: i64) -> String {
 
 /// Returns the time that is a number of seconds after the beginning of 1970 in UTC.
 pub fn local_time_at(seconds: u64) -> LocalTime {
+    tzset();
+    in_known_zone(seconds)
+}
+
+fn in_known_zone(seconds: u64) -> LocalTime {
     let tm = broken_down(seconds);
     LocalTime {
         year: tm.tm_year + 1900,
@@ -86,6 +102,7 @@ fn broken_down(seconds: u64) -> libc::tm {
 /// of a format with a NUL byte.
 pub fn format_time(format: &str, seconds: u64) -> String {
     let Ok(format) = CString::new(format) else { return String::new() };
+    tzset();
     let tm = broken_down(seconds);
     let mut text = [0u8; 128];
     // SAFETY: strftime(3) writes at most as many bytes as given; the format ends with a NUL byte, and localtime_r has set all

@@ -154,7 +154,7 @@ impl Logger {
 
     /// Returns the beginning of a line in a file: time, host, daemon and process id.
     fn line_prefix(&self) -> String {
-        let now = sys_os::local_time();
+        let now = sys_os::log_time();
         format!(
             "{} {:02} {:02}:{:02}:{:02}.{:03} {} {:<20}[{}] ",
             now.month_name(),
