@@ -206,14 +206,15 @@ fn next_step<L: Events>(
     if !is_first && mode.is_one() {
         return Err(Ok(()));
     }
-    match L::connection(&handle).receive(mode, &mut frame.event.0) {
+    let connection = L::connection(&handle);
+    connection.read_in_turn(|| match connection.receive(mode, &mut frame.event.0) {
         Ok(Some(length)) => {
             Ok(L::prepare(&handle, mode, frame, length).map_err(Err)?.map_or(Step::Continue, Step::Call))
         }
-        Ok(None) if mode.waits() => Ok(Step::Wait(L::connection(&handle).event_fds())),
+        Ok(None) if mode.waits() => Ok(Step::Wait(connection.event_fds())),
         Ok(None) => Err(mode.result_without_event()),
         // the reference treats a descriptor that is closed during a dispatch as the normal end of the dispatch
         Err(CsError::BadHandle) => Err(Ok(())),
         Err(error) => Err(Err(error)),
-    }
+    })
 }

@@ -5,7 +5,7 @@ use core_types::CsError;
 use core_types::mar::ResponseHeader;
 use std::os::fd::{AsFd, BorrowedFd, RawFd};
 use std::time::Instant;
-use sys_lock::Lock;
+use sys_lock::{Lock, Turns};
 use sys_qb::Client;
 use zerocopy::{FromBytes, IntoBytes};
 
@@ -19,6 +19,8 @@ pub struct Connection {
     pub(crate) client: Client,
     /// Room for an event, between calls of [`Connection::with_buffer`].
     buffer: Lock<Vec<u8>>,
+    /// See [`Connection::read_in_turn`].
+    readers: Turns,
 }
 
 impl AsFd for Connection {
@@ -31,7 +33,7 @@ impl Connection {
     /// Connects for messages of up to `buffer` bytes. The daemon reserves three times as much in `/dev/shm`.
     pub(crate) fn open(service: &str, buffer: usize) -> Result<Connection, CsError> {
         let client = Client::connect(service, buffer).map_err(|errno| CsError::from_errno(errno as i32))?;
-        Ok(Connection { client, buffer: Lock::default() })
+        Ok(Connection { client, buffer: Lock::default(), readers: Turns::new() })
     }
 
     /// Returns whether the daemon runs as root, which the kernel vouches for. Any user can take the names of its sockets.
@@ -76,42 +78,51 @@ impl Connection {
         self.try_command(&[request])?
     }
 
+    /// Runs `read` while no other thread reads events. Threads that share a connection must call [`Connection::receive`] and decode
+    /// its message in one turn: otherwise they can put the fragments of a long message together in the wrong order.
+    pub fn read_in_turn<T>(&self, read: impl FnOnce() -> T) -> T {
+        let _turn = self.readers.take();
+        read()
+    }
+
     /// Copies at most one event into `room`, and returns its length. A mode that waits only spins briefly; the caller blocks.
     /// The event's notification is read, too, because the caller may never call again.
     pub fn receive(&self, mode: Dispatch, room: &mut [u8]) -> Result<Option<usize>, CsError> {
         if mode.waits() {
             self.client.spin_for_event();
         }
-        let length = self.next_event(room, 0);
+        let length = self.next_event(room);
         // the next call reports a lost connection
         let _ignored = self.client.drain_notifications();
         length
     }
 
-    /// Waits up to `timeout` milliseconds (-1: no limit) for an event, and returns its length.
-    fn next_event(&self, room: &mut [u8], timeout: i32) -> Result<Option<usize>, CsError> {
-        match self.client.event(room, timeout).map_err(|errno| CsError::from_errno(errno as i32)) {
+    /// Copies the next event into `room` if it has arrived, and returns its length.
+    fn next_event(&self, room: &mut [u8]) -> Result<Option<usize>, CsError> {
+        match self.client.event(room, 0).map_err(|errno| CsError::from_errno(errno as i32)) {
             Err(CsError::TryAgain) => Ok(None),
             length => length.map(Some),
         }
     }
 
-    /// Passes events to `handle` until the mode or an error ends the dispatch. No lock is held while `handle` runs.
-    pub(crate) fn dispatch(
+    /// Decodes the next event if it has arrived.
+    pub(crate) fn decode_next<'a, T>(
         &self,
-        mode: Dispatch,
-        mut handle: impl FnMut(&mut [u8]) -> Result<(), CsError>,
-    ) -> Result<(), CsError> {
-        self.with_buffer(|room| {
-            loop {
-                match self.next_event(room, if mode.waits() { -1 } else { 0 })? {
-                    Some(length) if mode.is_one() => return handle(&mut room[..length]),
-                    Some(length) => handle(&mut room[..length])?,
-                    None if mode.waits() => {}
-                    None => return mode.result_without_event(),
-                }
-            }
+        room: &'a mut [u8],
+        decode: impl FnOnce(&'a mut [u8]) -> Result<T, CsError>,
+    ) -> Result<Option<T>, CsError> {
+        self.read_in_turn(|| match self.next_event(room)? {
+            Some(length) => decode(&mut room[..length]).map(Some),
+            None => Ok(None),
         })
+    }
+
+    /// Waits up to `timeout` milliseconds (-1: no limit) for an event or a signal. Other threads can read meanwhile.
+    pub(crate) fn wait_for_event(&self, timeout: i32) -> Result<(), CsError> {
+        match self.client.wait_for_event(timeout).map_err(|errno| CsError::from_errno(errno as i32)) {
+            Err(CsError::TryAgain) => Ok(()),
+            result => result,
+        }
     }
 
     /// Passes messages to `decode` until it returns an event. Returns `None` if `deadline` has passed and no message is left.
@@ -123,23 +134,19 @@ impl Connection {
         self.with_buffer(|room| {
             loop {
                 let timeout = deadline.map_or(-1, milliseconds_until);
-                let Some(length) = self.next_event(room, timeout)? else {
+                match self.decode_next(room, &mut decode)? {
+                    Some(Some(event)) => return Ok(Some(event)),
+                    Some(None) => {}
                     // A signal ends the wait early, so only an attempt after the deadline is the last one.
-                    if timeout == 0 {
-                        return Ok(None);
-                    }
-                    continue;
-                };
-
-                if let Some(event) = decode(&mut room[..length])? {
-                    return Ok(Some(event));
+                    None if timeout == 0 => return Ok(None),
+                    None => self.wait_for_event(timeout)?,
                 }
             }
         })
     }
 
     /// Lends `read` a buffer for events, and then reads the notifications of those that it has received. No lock is held meanwhile.
-    fn with_buffer<T>(&self, read: impl FnOnce(&mut [u8]) -> Result<T, CsError>) -> Result<T, CsError> {
+    pub(crate) fn with_buffer<T>(&self, read: impl FnOnce(&mut [u8]) -> Result<T, CsError>) -> Result<T, CsError> {
         let mut room = std::mem::take(&mut *self.buffer.lock());
         room.try_reserve_exact(EVENT_MAX - room.len()).map_err(|_| CsError::NoMemory)?;
         room.resize(EVENT_MAX, 0);

@@ -14,7 +14,7 @@ use std::ops::Deref;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::sleep;
 use std::time::Duration;
-use sys_lock::{Guard, Lock};
+use sys_lock::{Guard, Lock, Turns};
 use zerocopy::IntoBytes;
 
 pub use core_corosync_messages::cpg::ipc::{FLAG_INITIAL_TOTEM_CONF, iteration};
@@ -41,6 +41,8 @@ pub struct Cpg {
     flags: u32,
     /// Messages of which only some fragments have arrived, by the sender's node id and process id.
     assemblies: Lock<BTreeMap<(u32, u32), Reassembler>>,
+    /// Held for all fragments of a message. Receivers cannot tell those of two threads apart.
+    senders: Turns,
 }
 
 struct Reassembler {
@@ -126,7 +128,13 @@ impl Cpg {
     /// Connects with flags for each join. With [`FLAG_INITIAL_TOTEM_CONF`], an [`Event::Ring`] reports the current ring.
     pub fn connect_with_flags(flags: u32) -> Result<Self, CsError> {
         let connection = Connection::open(SERVICE, crate::REQUEST_MAX)?;
-        Ok(Cpg { connection, has_group: AtomicBool::new(false), flags, assemblies: Lock::default() })
+        Ok(Cpg {
+            connection,
+            has_group: AtomicBool::new(false),
+            flags,
+            assemblies: Lock::default(),
+            senders: Turns::new(),
+        })
     }
 
     /// Joins a group. A connection can be in one group, and a process can be in a group only once.
@@ -207,6 +215,8 @@ impl Cpg {
     /// Multicasts a message of `length` bytes in fragments of at most [`ATOMIC_MAX`] bytes. Stops at the first error.
     fn mcast_fragments(&self, guarantee: u32, pieces: &[&[u8]], length: usize) -> Result<(), CsError> {
         let msglen = u32::try_from(length).map_err(|_| CsError::TooBig)?;
+
+        let _turn = self.senders.take();
         let mut sent = 0;
         for chunk in pieces.iter().flat_map(|piece| piece.chunks(ATOMIC_MAX)) {
             let part = match sent {

@@ -50,7 +50,24 @@ pub trait EventSource: Sized {
     /// Lends events to `on_event` until the mode or an error ends the dispatch, as the C libraries do. This saves a copy of each
     /// message. A lost connection is `CS_ERR_LIBRARY`.
     fn dispatch(&self, mode: Dispatch, mut on_event: impl FnMut(Self::RawEvent<'_>)) -> Result<(), CsError> {
-        self.connection().dispatch(mode, |message| self.decode(message).map(|event| event.map_or((), &mut on_event)))
+        let connection = self.connection();
+        connection.with_buffer(|room| {
+            loop {
+                match connection.decode_next(room, |message| self.decode(message))? {
+                    Some(Some(event)) => on_event(event),
+                    Some(None) => {}
+                    None if mode.waits() => {
+                        connection.wait_for_event(-1)?;
+                        continue;
+                    }
+                    None => return mode.result_without_event(),
+                }
+
+                if mode.is_one() {
+                    return Ok(());
+                }
+            }
+        })
     }
 }
 

@@ -23,8 +23,8 @@
 //! # Ok::<(), corosync_client::CsError>(())
 //! ```
 //!
-//! Each client is one connection, which ends when the client is dropped. Its calls block and start no threads. One thread may
-//! make requests while another waits for [events](EventSource). The feature `tokio` adds the module `tokio`, which drives the
+//! Each client is one connection, which ends when the client is dropped. Its calls block and start no threads. Threads may share
+//! a client, for requests and for [events](EventSource). The feature `tokio` adds the module `tokio`, which drives the
 //! same clients from async code. Systole's C libraries are built on these clients, too.
 //!
 //! # Errors

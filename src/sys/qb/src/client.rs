@@ -232,6 +232,16 @@ impl Client {
         }
     }
 
+    /// Waits until an event may have arrived, after [`Client::event`] has found none. `EAGAIN` after `timeout` milliseconds (-1: no
+    /// limit) or a signal.
+    pub fn wait_for_event(&self, timeout: i32) -> Result<(), Errno> {
+        match &self.transport {
+            Transport::Rings(rings) if rings.spin_for_event() => Ok(()),
+            Transport::Rings(_) => self.setup.wait_until_ready(timeout, PollFlags::POLLIN),
+            Transport::Datagrams(datagrams) => datagrams.wait_for_event(&self.setup, timeout),
+        }
+    }
+
     /// Spins briefly for an event, if that is likely to pay. For callers that block on [`Client::event_fds`] themselves.
     pub fn spin_for_event(&self) {
         if let Transport::Rings(rings) = &self.transport {

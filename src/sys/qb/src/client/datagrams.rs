@@ -88,8 +88,13 @@ impl Datagrams {
     /// Waits for an event, copies it into `event` and returns its length. `EAGAIN` after `timeout` milliseconds (-1: no
     /// limit) or a signal.
     pub(super) fn receive_event(&self, setup: &SetupSocket, event: &mut [u8], timeout: i32) -> Result<usize, Errno> {
-        setup.wait_until_readable(&self.events, timeout)?;
+        self.wait_for_event(setup, timeout)?;
         self.try_receive(&self.events, Channel::Event, event).map_err(|errno| setup.record_error(errno))
+    }
+
+    /// Waits as [`Datagrams::receive_event`] does, but leaves the event on its socket.
+    pub(super) fn wait_for_event(&self, setup: &SetupSocket, timeout: i32) -> Result<(), Errno> {
+        setup.wait_until_readable(&self.events, timeout)
     }
 
     /// Receives the next message without waiting, and returns its length. `EAGAIN` if there is none. If it is too long

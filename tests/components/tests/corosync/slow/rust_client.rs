@@ -8,6 +8,7 @@ use corosync_client::{CsError, EventSource, retry, votequorum::Votequorum};
 use nix::sys::signal::Signal;
 use std::path::Path;
 use std::process::Command;
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 const UPSTREAM: &str = "/usr/sbin/corosync";
@@ -160,6 +161,48 @@ fn a_tracker_reports_typed_changes() {
             assert_eq!(event.key, "example.key");
             assert_eq!((event.change, event.old, event.new), expected);
         }
+        daemon.stop(Signal::SIGTERM);
+    });
+}
+
+#[test]
+fn threads_that_share_a_client_send_and_receive_whole_messages() {
+    const THREADS: u8 = 4;
+    const ROUNDS: usize = 5;
+
+    with_each_daemon("threads_that_share_a_client_send_and_receive_whole_messages", |daemon| {
+        let cpg = retry(TIMEOUT, Cpg::connect).expect("a connection");
+        retry(TIMEOUT, || cpg.join("shared".parse().expect("a name"))).expect("a member");
+        while !matches!(cpg.next_event().expect("an event"), Event::Change { .. }) {}
+
+        // All messages have the same length, and no two fragments the same content.
+        let message_of = |thread: u8| [0, 1, 2, 3].map(|part| vec![4 * thread + part; ATOMIC_MAX]).concat();
+        let senders = Mutex::new(Vec::new());
+        let total = usize::from(THREADS) * ROUNDS;
+        let start = Instant::now();
+
+        std::thread::scope(|scope| {
+            for thread in 0..THREADS {
+                let (cpg, message) = (&cpg, message_of(thread));
+                scope.spawn(move || (0..ROUNDS).for_each(|_| cpg.send(&message).expect("the message is sent")));
+            }
+            for _ in 0..THREADS {
+                scope.spawn(|| {
+                    while senders.lock().unwrap().len() < total && start.elapsed() < 4 * TIMEOUT {
+                        let event = cpg.next_event_timeout(Duration::from_millis(50)).expect("the connection stays");
+                        if let Some(Event::Message { bytes, .. }) = event {
+                            let sender = bytes[0] / 4;
+                            let is_whole = bytes == message_of(sender);
+                            senders.lock().unwrap().push(is_whole.then_some(sender));
+                        }
+                    }
+                });
+            }
+        });
+
+        let mut senders = senders.into_inner().unwrap();
+        senders.sort_unstable();
+        assert_eq!(senders, (0..THREADS).flat_map(|thread| [Some(thread); ROUNDS]).collect::<Vec<_>>());
         daemon.stop(Signal::SIGTERM);
     });
 }
