@@ -54,6 +54,9 @@ departures! {
     InterruptedMigrationsEndCleanly: "An interrupted migration is completed, or else stopped on its target, too",
     MinoritiesSpareRemoteNodes: "A partition without quorum does not fence a remote node that others may have taken over",
 
+    // Placement
+    MandatoryColocationsAreInherited: "A resource with colocations of its own also obeys the mandatory ones of its group, clone or bundle",
+
     // Failures
     FailuresAwaitRecovery: "A failure does not expire before its recovery",
 

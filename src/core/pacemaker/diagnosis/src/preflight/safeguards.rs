@@ -4,6 +4,7 @@ use crate::{Finding, Severity};
 use core_cib_model::values::{parse_interval, parse_millis};
 use core_messages::departure::Departure;
 use core_status::{RscFlags, Status};
+use core_types::Change;
 
 /// What a configuration must have for a safeguard to apply.
 #[derive(Clone, Copy)]
@@ -15,6 +16,7 @@ enum Need {
     RemoteNodes,
     Fencing,
     Watchdog,
+    Release(Change),
 }
 
 impl Need {
@@ -28,6 +30,7 @@ impl Need {
             }
             Need::Guests => status.nodes.ids().any(|node| status.is_guest(node)),
             Need::RemoteNodes => status.nodes.ids().any(|node| status.is_remote(node)),
+            Need::Release(change) => status.has(change),
             Need::Fencing => status.options.fencing_enabled,
             Need::Watchdog => {
                 status.options.text("stonith-watchdog-timeout").is_some_and(|text| parse_millis(text) != Some(0))
@@ -38,7 +41,7 @@ impl Need {
 
 /// Returns what a safeguard needs, and what an administrator would notice of it.
 fn look_up(safeguard: Departure) -> (&'static [Need], &'static str) {
-    use Need::{FailureTimeout, Fencing, Flag, Guests, RemoteNodes, Resources, Watchdog};
+    use Need::{FailureTimeout, Fencing, Flag, Guests, Release, RemoteNodes, Resources, Watchdog};
     match safeguard {
         Departure::EvidenceOutlivesHistory => (
             &[Resources],
@@ -73,6 +76,10 @@ fn look_up(safeguard: Departure) -> (&'static [Need], &'static str) {
         Departure::MinoritiesSpareRemoteNodes => {
             (&[Fencing, RemoteNodes], "a partition without quorum does not fence a remote node")
         }
+        Departure::MandatoryColocationsAreInherited => (
+            &[Resources, Release(Change::FirstInheritedColocationRepeats)],
+            "a group obeys its mandatory colocations even if a member has colocations of its own",
+        ),
         Departure::FailuresAwaitRecovery => {
             (&[FailureTimeout], "a failure does not expire before the failed resource was recovered")
         }

@@ -231,8 +231,8 @@ impl Placer<'_> {
             Step::Place(rsc, prefer) => self.place(rsc, prefer),
             Step::Primitive(rsc, prefer) if self.begin(rsc) => {
                 self.steps.push(Step::Choose(rsc, prefer));
-                let Placing { status, colocations, .. } = &self.placing;
-                let followed = colocations.of(status, rsc, Side::Dependent);
+                let Placing { status, colocations, .. } = &mut self.placing;
+                let followed = colocations.followed(status, rsc);
                 for round in Round::all(status).iter().rev() {
                     self.steps.push(Step::Consider(rsc, *round));
                     let ids = followed.iter().rev().filter(|id| round.includes(&colocations[**id]));

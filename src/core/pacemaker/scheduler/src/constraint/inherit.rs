@@ -4,26 +4,44 @@
 //! count while other resources are assigned.
 
 use super::colocation::{ColocationId, Colocations, Side};
+use core_cib_model::values::INFINITY;
+use core_messages::departure::Departure;
 use core_status::{Kind, RscFlags, RscId, Status};
 use core_types::Change;
 use std::borrow::Cow;
 
 /// The colocations of a resource while they are gathered.
-struct Gathering<'a> {
-    status: &'a Status,
+struct Gathering<'a, 's> {
+    status: &'s Status,
     colocations: &'a Colocations,
     side: Side,
     found: Cow<'a, [ColocationId]>,
+    /// Whether `found` has a mandatory colocation that upstream loses.
+    has_restored: bool,
 }
 
 impl Colocations {
     /// Returns the colocations in which a resource is on this side, in the order in which they count.
-    pub(crate) fn of<'a>(&'a self, status: &'a Status, rsc: RscId, side: Side) -> Cow<'a, [ColocationId]> {
-        let mut gathering = Gathering { status, colocations: self, side, found: self.own(rsc, side).into() };
+    pub(crate) fn of(&self, status: &Status, rsc: RscId, side: Side) -> Cow<'_, [ColocationId]> {
+        self.gather(status, rsc, side).found
+    }
+
+    /// Returns the colocations that a resource follows when it is assigned, and notes if a safeguard has added one.
+    pub(crate) fn followed(&self, status: &mut Status, rsc: RscId) -> Cow<'_, [ColocationId]> {
+        let Gathering { found, has_restored, .. } = self.gather(status, rsc, Side::Dependent);
+        if has_restored {
+            status.depart(Departure::MandatoryColocationsAreInherited, rsc, None);
+        }
+        found
+    }
+
+    fn gather<'s>(&self, status: &'s Status, rsc: RscId, side: Side) -> Gathering<'_, 's> {
+        let found = self.own(rsc, side).into();
+        let mut gathering = Gathering { status, colocations: self, side, found, has_restored: false };
         if (status[rsc].parent.is_some() || status[rsc].is_group()) && status.has(Change::InheritedColocations) {
             gathering.inherit(rsc);
         }
-        gathering.found
+        gathering
     }
 
     /// Returns the colocations with a primary whose dependents' preferences count.
@@ -34,7 +52,7 @@ impl Colocations {
     }
 }
 
-impl Gathering<'_> {
+impl Gathering<'_, '_> {
     /// A group is represented by its first member as a dependent, and by its last one as a primary.
     fn inherit(&mut self, rsc: RscId) {
         let status = self.status;
@@ -95,8 +113,24 @@ impl Gathering<'_> {
             self.found = theirs.into();
         } else if self.status.has(Change::FirstInheritedColocationRepeats) {
             theirs.iter().for_each(|_| self.add(theirs[0]));
+            self.restore_mandatory(theirs);
         } else {
             theirs.iter().for_each(|id| self.add(*id));
+        }
+    }
+
+    /// Adds those of a collective's colocations that a part must obey, but has not inherited. The optional ones stay lost, so that
+    /// no resource moves when an upstream node becomes the DC.
+    fn restore_mandatory(&mut self, theirs: &[ColocationId]) {
+        if self.side != Side::Dependent || !self.status.has_safeguard(Departure::MandatoryColocationsAreInherited) {
+            return;
+        }
+
+        for id in theirs {
+            if self.colocations[*id].score.abs() >= INFINITY && !self.found.contains(id) {
+                self.add(*id);
+                self.has_restored = true;
+            }
         }
     }
 
