@@ -4,6 +4,7 @@
 use core_ipc::{Flags, TEXT_MAX, decode, encode};
 use core_xml::{Document, Form, Limits};
 use std::{
+    collections::BTreeSet,
     fs,
     path::{Path, PathBuf},
     process::Command,
@@ -42,6 +43,10 @@ fn replies_of(program: &str, folder: &Path) -> Option<Vec<String>> {
 
 /// Does the same as [`replies_of`] for a release, by default exactly the installed one.
 fn replies_as(program: &str, release: Option<&str>, folder: &Path) -> Option<Vec<String>> {
+    replies_and_log(program, release, folder).map(|(replies, _)| replies)
+}
+
+fn replies_and_log(program: &str, release: Option<&str>, folder: &Path) -> Option<(Vec<String>, String)> {
     let host = testkit::pacemaker::host("schedulerd", &[REFERENCE], &[])?;
     let release = release.unwrap_or(testkit::pacemaker::exact_release());
     let release = format!("{}={release}", testkit::pacemaker::RELEASE_VARIABLE);
@@ -51,7 +56,9 @@ fn replies_as(program: &str, release: Option<&str>, folder: &Path) -> Option<Vec
     let output = client_on(&host, folder);
     let end = daemon.terminate(&host, "pacemaker-schedulerd");
     assert_eq!(end.status, "exit 0", "{end:?}");
-    Some(output.lines().filter_map(|line| line.strip_prefix("reply ")).map(str::to_owned).collect())
+
+    let replies = output.lines().filter_map(|line| line.strip_prefix("reply ")).map(str::to_owned).collect();
+    Some((replies, fs::read_to_string(host.path("/run/log")).expect("a log")))
 }
 
 /// Runs the client on a host and returns its output.
@@ -136,6 +143,55 @@ fn assert_same_replies(folder: &Path) {
         })
         .collect();
     assert!(different.is_empty(), "{}", different.concat());
+}
+
+/// The lines in which administrators and log parsers look for the reason of a decision, as `(function) level`.
+const EXPLANATIONS: [&str; 15] = [
+    "(determine_online_status) info",
+    "(node_to_be_promoted_on) notice",
+    "(order_stop_vs_fencing) notice",
+    "(pcmk__apply_node_health) info: Overall",
+    "(pcmk__primitive_assign) info",
+    "(pcmk__rsc_agent_changed) notice",
+    "(pcmk__schedule_cancel) info",
+    "(pcmk__set_instance_roles) info",
+    "(pcmk__threshold_reached) info",
+    "(pe_get_failcount) info",
+    "(recurring_op_for_active) info",
+    "(remap_operation) info: Probe",
+    "(rsc_action_default) info",
+    "(rsc_action_digest_cmp) info",
+    "(set_instance_role) info",
+];
+
+/// Words of upstream's lines about changed parameters, where none has changed.
+const MISLEADING: [&str; 2] = ["calculated-failure-timeout", "containing extra ones"];
+
+#[test]
+fn the_log_explains_decisions_in_upstreams_words() {
+    let Some(sources) = Sources::of_installed(env!("CARGO_TARGET_TMPDIR")) else {
+        return testkit::library::skipped(&format!("upstream's cases: {}", testkit::scheduler_cases::MISSING));
+    };
+    let cases = sources.cases().join("xml");
+    let Some((_, upstream)) = replies_and_log(REFERENCE, None, &cases) else { return };
+    let (_, ours) = replies_and_log(our_program(), None, &cases).expect("a host");
+
+    let [upstream, ours] = [upstream, ours].map(|log| {
+        let without_time = log.lines().filter_map(|line| Some(&line[line.find('(')?..]));
+        let lines = without_time.filter(|line| !MISLEADING.iter().any(|words| line.contains(words)));
+        lines.map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect::<BTreeSet<String>>()
+    });
+
+    let mut differences = Vec::new();
+    for kind in EXPLANATIONS {
+        assert!(upstream.iter().any(|line| line.starts_with(kind)), "upstream never logs {kind}");
+        let only_in = |log: &BTreeSet<String>, other: &BTreeSet<String>| -> Vec<String> {
+            log.difference(other).filter(|line| line.starts_with(kind)).cloned().collect()
+        };
+        differences.extend(only_in(&upstream, &ours).iter().map(|line| format!("missing: {line}")));
+        differences.extend(only_in(&ours, &upstream).iter().map(|line| format!("added: {line}")));
+    }
+    assert!(differences.is_empty(), "{}", differences.join("\n"));
 }
 
 /// No scheduler can follow all paths through colocations between all resources.

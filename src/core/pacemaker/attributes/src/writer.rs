@@ -39,6 +39,7 @@ impl Attributes {
                 self.outbox.clear();
             }
             Some(Step::Won) => {
+                self.log(Level::Info, "election_check", "election-attrd won by local node");
                 let before = self.writer.replace(self.own.name.clone());
                 let text =
                     format!("Recorded local node as attribute writer (was {})", before.as_deref().unwrap_or("unset"));

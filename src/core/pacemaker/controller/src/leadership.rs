@@ -222,6 +222,7 @@ impl Leadership {
 
     /// Takes the DC role, and makes the local CIB manager the primary.
     fn become_dc(&mut self, context: &mut Context) {
+        context.log(Level::Info, "election_check", "election-DC won by local node");
         context.log(Level::Info, "do_dc_takeover", "Taking over DC status for this partition");
         self.leads = true;
         self.dc_feature_set = context.feature_set().into();

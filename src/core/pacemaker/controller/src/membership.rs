@@ -162,12 +162,15 @@ pub(crate) fn update_members(members: &[Host], context: &mut Context) -> Vec<u32
 }
 
 /// Sends alerts for a node that has joined or left corosync's membership. Stops waiting for the controller of a lost node.
-pub(crate) fn handle_member_change(id: u32, run: &Run, context: &mut Context) {
+pub(crate) fn handle_member_change(id: u32, leadership: &Leadership, run: &Run, context: &mut Context) {
     let Some(peer) = context.peers.get_mut(id) else { return };
     let (host, state) = (peer.host().clone(), peer.state_name());
     let pending_timeout = context.options.pending_timeout.filter(|_| peer.is_pending());
     if !peer.is_present() {
         peer.reset_health();
+        if leadership.dc().is_some_and(|dc| dc.is_named(&host.name)) {
+            context.log(Level::Warning, "reap_dead_nodes", format!("Our DC node ({}) left the cluster", host.name));
+        }
         accept_stop_request(id, context);
         context.stop_timer(Timer::Ready(id));
         context.stop_timer(Timer::Pause(id));

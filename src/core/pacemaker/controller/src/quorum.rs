@@ -57,11 +57,15 @@ impl Quorum {
             context.add_action(Action::Reset("crm_update_quorum"));
         }
         self.had_quorum |= is_quorate;
-        if has_changed {
-            let (level, change) = if is_quorate { (Level::Notice, "acquired") } else { (Level::Warning, "lost") };
-            let members = context.peers.iter().filter(|peer| peer.is_member()).count();
-            context.log(level, "quorum_notification_cb", format!("Quorum {change} | members={members}"));
-        }
+        let (level, change) = match (has_changed, is_quorate) {
+            (true, true) => (Level::Notice, "acquired"),
+            (true, false) => (Level::Warning, "lost"),
+            (false, true) => (Level::Info, "retained"),
+            (false, false) => (Level::Info, "still lost"),
+        };
+        let members = context.peers.iter().filter(|peer| peer.is_member()).count();
+        context.log(level, "quorum_notification_cb", format!("Quorum {change} | members={members}"));
+
         if has_changed && context.leads {
             self.write_quorum(context);
         }

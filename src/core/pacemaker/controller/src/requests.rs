@@ -156,6 +156,15 @@ pub(crate) fn clear_failures(message: &Document, executor: &mut Executor, contex
         user: None,
         is_remote: message.attribute(data, "router_node").is_some(),
     };
+
+    let scope = match operation {
+        Some(operation) => format!("{} {operation}", failures.interval.as_deref().unwrap_or("nonrecurring")),
+        None => "all operations".to_owned(),
+    };
+    let kind = if failures.is_remote { "Pacemaker Remote" } else { "cluster" };
+    let text = format!("Asking attribute manager to clear failure of {scope} for {resource} on {kind} node {host}");
+    context.log(Level::Info, "update_attrd_clear_failures", text);
+
     let key = operation.map(|operation| operation_key(&resource, operation, interval));
     context.add_action(Action::SetAttributes(failures.document()));
     executor.delete_last_failure(&host, &resource, key.as_deref(), context);

@@ -3,6 +3,7 @@
 use crate::{NodeIndex, RscId, StartRequirement, Status, Task, history::HistoryEntry};
 use core_agents::is_pacemaker_parameter;
 use core_cib_model::status::names;
+use core_types::Level;
 use core_xml::{Document, Element, Escapes, compare_versions, disk_digest, disk_digests};
 use rustc_hash::FxHashMap;
 use std::{
@@ -155,6 +156,31 @@ impl Digests {
         };
         status.digests.by_operation.insert(key, digests.clone());
         digests
+    }
+
+    /// Notes that an operation's parameters have changed, which explains a restart or a reload.
+    pub fn note_change(&self, status: &mut Status, rsc: RscId, entry: &HistoryEntry, node: NodeIndex) {
+        let (attribute, digest, remedy) = match (self.change, &self.restart) {
+            (Difference::Restart, Some(restart)) => (names::OP_RESTART_DIGEST, restart, "restart"),
+            (Difference::Any, _) if entry.interval > 0 => (names::OP_DIGEST, &self.all, "reschedule"),
+            (Difference::Any, _) => (names::OP_DIGEST, &self.all, "reload"),
+            _ => return,
+        };
+        // An operation is also repeated because its failure has expired.
+        if entry.view(&status.input.cib).text(attribute).is_none_or(|recorded| digest.matches(recorded)) {
+            return;
+        }
+
+        status.note(Level::Info, "rsc_action_digest_cmp", |status| {
+            let view = entry.view(&status.input.cib);
+            let [recorded, version] = [attribute, "crm_feature_set"].map(|name| view.text(name).unwrap_or("missing"));
+            let (id, node, magic) = (&status[rsc].id, &status[node].name, view.magic().unwrap_or("(null)"));
+            format!(
+                "Parameters to {}ms-interval {} action for {id} on {node} changed: hash was {recorded} vs. now {digest} \
+                 ({remedy}:{version}) {magic}",
+                entry.interval, entry.task
+            )
+        });
     }
 
     /// Calculates the digests of a fence device, which decide whether a node must be unfenced again.

@@ -1,7 +1,7 @@
 //! Fail counts, which are transient attributes of nodes.
 
 use crate::{NodeIndex, RscFlags, RscId, Status, history::HistoryEntry, operation_key, without_instance};
-use core_cib_model::values::{add_scores, parse_score};
+use core_cib_model::values::{add_scores, format_score, parse_score};
 use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE};
 use core_types::{Change, Level, leading_integer};
 use core_xml::compare_versions;
@@ -52,7 +52,9 @@ impl Status {
         if is_expired {
             found.count = 0;
         }
-        if which == Failures::WithFillers && !self.resources.is_bundled(rsc) {
+        let has_fillers =
+            which == Failures::WithFillers && !self[rsc].fillers.is_empty() && !self.resources.is_bundled(rsc);
+        if has_fillers {
             for filler in self[rsc].fillers.clone() {
                 // a filler contains nothing itself
                 let inner = self.fail_count(node, filler, Failures::Effective, entry);
@@ -60,7 +62,24 @@ impl Status {
                 found.last = found.last.max(inner.last);
             }
         }
+
+        if found.count > 0 {
+            self.note_failures(node, rsc, found.count, has_fillers);
+        }
         found
+    }
+
+    /// Notes how often a resource has failed on a node, alone or with the resources that it contains.
+    pub(crate) fn note_failures(&mut self, node: NodeIndex, rsc: RscId, count: i32, has_fillers: bool) {
+        self.note(Level::Info, "pe_get_failcount", |status| {
+            let (id, node) = (&status[rsc].id, &status[node].name);
+            let times = format!("{} time{}", format_score(count), if count == 1 { "" } else { "s" });
+            if has_fillers {
+                format!("Container {id} and the resources within it have failed {times} on {node}")
+            } else {
+                format!("{id} has failed {times} on {node}")
+            }
+        });
     }
 
     /// Returns the sum of a resource's fail counts in a node's attributes, and the time of the last failure. Failures

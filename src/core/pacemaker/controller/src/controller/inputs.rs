@@ -92,7 +92,7 @@ impl Controller {
         self.handle_input(now, |controller| {
             let is_first = controller.peers.iter().all(|peer| !peer.is_member());
             for id in controller.step(|_, context| update_members(members, context)) {
-                controller.step(|parts, context| handle_member_change(id, &parts.run, context));
+                controller.step(|parts, context| handle_member_change(id, &parts.leadership, &parts.run, context));
                 controller.step(|_, context| record_overtaken_fencing(id, context));
             }
             controller.step(|parts, context| parts.quorum.set_quorum(QuorumReport { is_quorate, is_first }, context));
@@ -372,7 +372,10 @@ impl Controller {
         match timer {
             // the DC that has offered to join may no longer lead
             Timer::Leader if self.parts.leadership.dc().is_some() => self.look_for_leader("I_PENDING"),
-            Timer::Leader => self.call_election("I_DC_TIMEOUT"),
+            Timer::Leader => {
+                self.log(Level::Info, "crm_timer_popped", "Election Trigger just popped | input=I_DC_TIMEOUT");
+                self.call_election("I_DC_TIMEOUT");
+            }
             Timer::Offer(node) => self.step(|_, context| time_out_offer(node, context)),
             Timer::Finalization => {
                 self.log(Level::Error, "crm_timer_popped", "Nodes did not complete their join in time");

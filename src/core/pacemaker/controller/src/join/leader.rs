@@ -212,8 +212,13 @@ impl DcJoin {
         }
         context.decide(Decision::EnterState { state: State::Finalizing, input: "I_INTEGRATED" });
         context.start_timer(Timer::Finalization, context.options.finalization_timeout);
-        let text = format!("Finalizing join-{} (sync'ing CIB from {newest})", self.number);
-        context.log(Level::Info, "do_dc_join_finalize", text);
+
+        let count = context.peers.count(Progress::Integrated);
+        let nodes = format!("{count} node{}", if count == 1 { "" } else { "s" });
+        let level = if newest == context.own.name { Level::Info } else { Level::Notice };
+        let text = format!("Finalizing join-{} for {nodes} (sync'ing CIB from {newest})", self.number);
+        context.log(level, "do_dc_join_finalize", text);
+
         let command = Command {
             operation: Operation::SyncToAll.name().to_owned(),
             host: Some(newest.to_string()),

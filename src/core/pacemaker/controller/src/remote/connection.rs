@@ -256,6 +256,12 @@ impl Remotes {
     /// Records a timeout for an operation on a connection that got no answer, and closes the connection.
     pub(super) fn handle_monitor_timeout(&mut self, number: u32, executor: &mut Executor, context: &mut Context) {
         let Some(node) = executor.operation(number).map(|operation| operation.resource.clone()) else { return };
+        context.log(
+            Level::Info,
+            "monitor_timeout_cb",
+            format!("Timed out waiting for remote poke response from {node}"),
+        );
+
         let result = (ocf::UNKNOWN_ERROR, ExecStatus::Timeout);
         end_on_connection(number, result, "Remote executor did not respond", executor, context);
         context.add_action(Action::Remote(node.clone(), RemoteAction::Disconnect));

@@ -198,7 +198,7 @@ impl Run {
         };
         let counts = format!("Complete={started}, Pending=0, Fired=0, Skipped={skipped}, Incomplete={left}");
         let text = format!("Transition {} ({counts}, Source={}): {result}", self.number(), self.input);
-        context.log(level, "run_graph", text);
+        context.log(level, "pcmk__execute_graph", text);
         self.is_over = true;
         let next = std::mem::take(&mut self.next);
         match next {

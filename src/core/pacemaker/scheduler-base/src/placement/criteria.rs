@@ -105,7 +105,17 @@ pub fn banned_by_threshold(status: &mut Status, rsc: RscId, node: NodeIndex) -> 
     let failures = status.fail_count(node, rsc, Failures::WithFillers, None);
     let count = failures.count;
     let banned = if status[rsc].is(RscFlags::UNIQUE) { rsc } else { status.resources.top_level(rsc) };
-    if count <= 0 || count < threshold {
+    if count <= 0 {
+        return None;
+    }
+    if count < threshold {
+        status.note(Level::Info, "pcmk__threshold_reached", |status| {
+            let (id, node, left) = (&status[banned].id, &status[node].name, threshold - count);
+            let plural = if left == 1 { "" } else { "s" };
+            format!(
+                "{id} can fail {left} more time{plural} on {node} before reaching migration threshold ({threshold})"
+            )
+        });
         return None;
     }
 

@@ -6,7 +6,7 @@ use core_cib_model::{
     values::{INFINITY, Pattern, PatternError, add_scores, is_true},
 };
 use core_status::{Discovery, Entry, HealthStrategy, Kind, NodeIndex, Role, RscId, Scores, Status};
-use core_types::Change;
+use core_types::{Change, Level};
 use core_xml::Element;
 use std::{cell::Cell, collections::HashMap, rc::Rc};
 
@@ -94,6 +94,10 @@ impl Locations {
             if health == 0 {
                 continue;
             }
+            status.note(Level::Info, "pcmk__apply_node_health", |status| {
+                format!("Overall system health of {} is {health}", status[node].name)
+            });
+
             for rsc in status.resources.outermost().to_vec() {
                 let is_spared = status.resources.meta(rsc, "allow-unhealthy-nodes").is_some_and(is_true);
                 if health > 0 || !is_spared {

@@ -10,7 +10,7 @@ use core_status::{
     DeferredCheck, DefinitionId, Difference, Digests, Failures, History, HistoryEntry, NodeIndex, PARAMETER_CHANGE,
     RscFlags, RscId, Status, Task,
 };
-use core_types::Change;
+use core_types::{Change, Level};
 use core_xml::Element;
 use rustc_hash::FxHashMap;
 
@@ -63,7 +63,7 @@ pub(crate) fn repeat_changed_operations(draft: &mut Draft) {
                 }
                 let has_other_agent = match known {
                     Some((checked, differs)) if checked == found.definition => differs,
-                    _ => has_other_agent(&draft.status, found.rsc, element),
+                    _ => agent_changes(&draft.status, found.rsc, element).next().is_some(),
                 };
                 known = Some((found.definition, has_other_agent));
                 if has_other_agent || found.only_node.is_none_or(|only| only == node) {
@@ -80,10 +80,12 @@ pub(super) fn apply_deferred_checks(draft: &mut Draft) {
     for DeferredCheck { rsc, node, entry, is_failure } in draft.status.demands.take_deferred().into_iter().rev() {
         if !is_failure {
             Recorded { draft, rsc, node }.check_operation(&entry);
-        } else if matches!(
-            Digests::compare(&mut draft.status, rsc, &entry, node).change,
-            Difference::Restart | Difference::Any
-        ) {
+            continue;
+        }
+
+        let digests = Digests::compare(&mut draft.status, rsc, &entry, node);
+        if matches!(digests.change, Difference::Restart | Difference::Any) {
+            digests.note_change(&mut draft.status, rsc, &entry, node);
             reset_fail_count(draft, rsc, node, PARAMETER_CHANGE);
         }
     }
@@ -102,11 +104,14 @@ fn primitives_named(status: &Status, name: &str) -> Vec<HistoryMatch> {
     status.resources.find_all(name).into_iter().rev().filter_map(history_match).collect()
 }
 
-/// Returns whether a history was recorded with another agent.
-fn has_other_agent(status: &Status, rsc: RscId, element: Element) -> bool {
+/// Returns the parts of an agent's name that differ from the history's, each with its recorded and its configured value.
+fn agent_changes(status: &Status, rsc: RscId, element: Element) -> impl Iterator<Item = (&'static str, &str, &str)> {
     let definition = status.resources.definition(rsc);
     let fields = [("type", &definition.agent), ("class", &definition.class), ("provider", &definition.provider)];
-    fields.into_iter().any(|(name, value)| status.input.cib.attribute(element, name) != value.as_deref())
+    fields.into_iter().filter_map(move |(name, value)| {
+        let (old, new) = (status.input.cib.attribute(element, name), value.as_deref());
+        (old != new).then(|| (name, old.unwrap_or_default(), new.unwrap_or_default()))
+    })
 }
 
 /// A resource that has a history on a node.
@@ -133,6 +138,7 @@ impl Recorded<'_> {
         if has_other_agent {
             unfence_for_device(self.draft, rsc, node, "Device definition changed");
             if is_active {
+                self.note_other_agent(element);
                 self.draft.ensure_operation(rsc, Task::Stop, Some(node), false);
                 self.draft.status[rsc].flags |= RscFlags::START_PENDING;
             }
@@ -142,7 +148,7 @@ impl Recorded<'_> {
         for entry in history.entries.into_iter().skip(history.start.unwrap_or(0)) {
             let is_recurring = entry.interval > 0;
             if is_recurring && is_in_maintenance {
-                self.cancel(&entry);
+                self.cancel(&entry, "maintenance mode");
             } else if !is_recurring && !shows_start_parameters(&entry) {
                 // it says nothing about the running resource
             } else if self.draft.status.needs_host_name(rsc) {
@@ -151,6 +157,17 @@ impl Recorded<'_> {
             } else {
                 self.check_operation(&entry);
             }
+        }
+    }
+
+    fn note_other_agent(&mut self, element: Element) {
+        let changes = agent_changes(&self.draft.status, self.rsc, element);
+        let changes: Vec<String> =
+            changes.map(|(name, old, new)| format!("{name} changed from '{old}' to '{new}'")).collect();
+        for change in changes {
+            self.draft.status.note(Level::Notice, "pcmk__rsc_agent_changed", |status| {
+                format!("Forcing restart of {} on {} because {change}", status[self.rsc].id, status[self.node].name)
+            });
         }
     }
 
@@ -166,7 +183,7 @@ impl Recorded<'_> {
                 self.remark_on_private_change(entry, &task);
                 return;
             }
-            Remedy::Cancel if self.draft.status.options.cancel_orphan_operations => self.cancel(entry),
+            Remedy::Cancel if self.draft.status.options.cancel_orphan_operations => self.cancel(entry, "orphan"),
             Remedy::Cancel => {}
             Remedy::Reschedule => {
                 unfence_for_device(self.draft, rsc, node, "Device parameters changed (reschedule)");
@@ -198,6 +215,8 @@ impl Recorded<'_> {
         if digests.change != Difference::None && repeats_start(status, self.rsc, entry, self.node) {
             return Remedy::Unchanged;
         }
+        digests.note_change(status, self.rsc, entry, self.node);
+
         let recorded = |name| entry.view(&status.input.cib).text(name);
         match digests.change {
             Difference::None => Remedy::Unchanged,
@@ -239,8 +258,14 @@ impl Recorded<'_> {
         }
     }
 
-    /// Schedules the cancellation of a recorded recurring operation, after any stop of its resource.
-    fn cancel(&mut self, entry: &HistoryEntry) {
+    /// Schedules the cancellation of a recorded recurring operation, after any stop of its resource. `reason` is for the log.
+    fn cancel(&mut self, entry: &HistoryEntry, reason: &str) {
+        self.draft.status.note(Level::Info, "pcmk__schedule_cancel", |status| {
+            let (interval, id, node) =
+                (format_millis(entry.interval.into()), &status[self.rsc].id, &status[self.node].name);
+            format!("Recurring {interval}-interval {} for {id} will be stopped on {node}: {reason}", entry.task)
+        });
+
         let action = cancel(self.draft, self.rsc, &entry.task, entry.interval, self.node);
         let is_wanted =
             self.draft.status.has(Change::ActionsOverrideMeta) || self.draft[action].meta(names::CALL_ID).is_none();

@@ -202,6 +202,11 @@ impl Fencing<'_> {
                         status[rsc].id, status[node].name
                     )
                 });
+            } else {
+                draft.status.note(Level::Info, "order_stop_vs_fencing", |status| {
+                    let time = if is_awaited { "after" } else { "because" };
+                    format!("{}_stop_0 is implicit {time} {} is fenced", status[rsc].id, status[node].name)
+                });
             }
             notify_after_fencing(draft, rsc, node, fence);
         }

@@ -2,7 +2,7 @@
 
 use crate::{ActionId, Draft, OrderFlags};
 use core_cib_model::{status::names, values::INFINITY};
-use core_messages::{attributes::UNFENCED_ATTRIBUTE, departure::Departure};
+use core_messages::departure::Departure;
 use core_status::{
     Basis, Digest, Digests, IF_UNREACHABLE, NodeIndex, NodeKind, RscFlags, RscId, Status, Task, Unsettled,
 };
@@ -157,8 +157,7 @@ pub(super) fn order_after_unfencing(
     let unfence = unfencing_of(draft, node);
     let may_have_survived =
         |doubt: &Unsettled| doubt.rsc == rsc && doubt.node == node && doubt.basis == Basis::Survivor;
-    let is_due = draft.status[node].attribute(UNFENCED_ATTRIBUTE).is_none_or(|time| time == "0")
-        && can_unfence(&draft.status, node);
+    let is_due = !draft.status[node].is_unfenced() && can_unfence(&draft.status, node);
     let is_withheld = is_due && must_stay_fenced(&mut draft.status, node);
 
     let is_probe = draft[action].task == Task::Monitor;

@@ -3,7 +3,9 @@
 use super::cleanup::cancel;
 use crate::{ActionFlags, ActionId, Draft, Key, OrderFlags};
 use core_agents::ocf;
+use core_cib_model::values::format_millis;
 use core_status::{NodeIndex, Operation, Role, RscFlags, RscId, Status, Task};
+use core_types::Level;
 use std::collections::HashMap;
 
 /// A recurring operation of a primitive.
@@ -107,6 +109,7 @@ impl Recurring {
                 _ => None,
             };
             if is_running {
+                self.note_other_role(&mut draft.status);
                 self.cancel_before(draft, node, leaving);
             }
             return;
@@ -114,6 +117,12 @@ impl Recurring {
         let monitor = self.create(draft, node, is_running);
         if !draft[start].is_runnable() {
             draft[monitor].block();
+        }
+        if draft[monitor].is_required() && draft[monitor].is_runnable() {
+            draft.status.note(Level::Info, "recurring_op_for_active", |status| {
+                let (interval, id, node) = (format_millis(self.interval.into()), &status[rsc].id, &status[node].name);
+                format!("Start {interval}-interval {} for {id} on {node}", self.task)
+            });
         }
         if next_role == Role::Promoted {
             draft[monitor].expect_code(ocf::PROMOTED);
@@ -128,6 +137,21 @@ impl Recurring {
             let task = if next_role == Role::Promoted { Task::Promote } else { Task::Demote };
             draft.order((rsc, task), monitor, OrderFlags::OPTIONAL | OrderFlags::NEEDS_FIRST);
         }
+    }
+
+    fn note_other_role(&self, status: &mut Status) {
+        status.note(Level::Info, "recurring_op_for_active", |status| {
+            let resource = &status[self.rsc];
+            let operation = status.operations(self.rsc).find(self.task.name(), self.interval, false);
+            let role = if self.role == Role::Unknown { Role::Unpromoted } else { self.role };
+            format!(
+                "Cancelling recurring action {} because {} configured for {} role (not {})",
+                self.key().text(&resource.id),
+                operation.map_or("", |operation| &operation.id),
+                role.name(),
+                resource.next_role.name()
+            )
+        });
     }
 
     /// Creates an operation for the stopped role on a node, after probes and stops there. Cancels it on the assigned node.

@@ -6,6 +6,7 @@ use super::{
 };
 use crate::{ActionFlags, Draft, Key, OrderFlags, Reason};
 use core_status::{NodeIndex, Role, RscFlags, RscId, Task};
+use core_types::Level;
 
 /// A step from one role to the next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -84,6 +85,11 @@ impl Walker<'_> {
         if draft.status[rsc].is(RscFlags::NEEDS_UNFENCING) {
             let unfence = unfencing_of(draft, node);
             draft.link(stop, unfence, OrderFlags::INVERSE);
+            if !draft.status[node].is_unfenced() {
+                draft.status.note(Level::Error, "stop_resource", |status| {
+                    format!("Stopping {} until {} can be unfenced", status[rsc].id, status[node].name)
+                });
+            }
         }
     }
 

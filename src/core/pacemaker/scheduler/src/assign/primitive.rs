@@ -4,6 +4,10 @@ use super::{Placing, capacity::ban_full_nodes};
 use crate::Cause;
 use core_cib_model::values::INFINITY;
 use core_status::{Intent, NoQuorumPolicy, NodeIndex, Role, RscFlags, RscId, Status, Trust};
+use core_types::Level;
+
+/// Upstream's function, for the log.
+const ASSIGN: &str = "pcmk__primitive_assign";
 
 /// Assigns a primitive to a node or to none.
 pub(super) fn choose_node(placing: &mut Placing<'_>, rsc: RscId, prefer: Option<NodeIndex>) {
@@ -29,8 +33,32 @@ pub(super) fn choose_node(placing: &mut Placing<'_>, rsc: RscId, prefer: Option<
         None if placing.assignments.is_on_trial(placing.status, rsc) => placing.assignments.close(rsc),
         None => drop(placing.assignments.assign_nowhere(placing.status, rsc)),
     }
+    note_choice(placing.status, rsc, choice.map(|(node, _)| node));
     if placing.status[rsc].is_connection {
         update_connected_node(placing.status, rsc);
+    }
+}
+
+/// Notes why a primitive got no node, or got one without a choice.
+fn note_choice(status: &mut Status, rsc: RscId, choice: Option<NodeIndex>) {
+    let resource = &status[rsc];
+    if !resource.is(RscFlags::MANAGED) {
+        let state = match choice {
+            None => "inactive",
+            Some(_) if resource.role == Role::Promoted => "promoted",
+            Some(_) if resource.is(RscFlags::FAILED) => "failed",
+            Some(_) => "active",
+        };
+        status.note(Level::Info, ASSIGN, |status| {
+            let node = choice.map_or("no node", |node| &status[node].name);
+            format!("Unmanaged resource {} assigned to {node}: {state}", status[rsc].id)
+        });
+    } else if choice.is_some() || status.options.stop_all {
+        // The summary says what happens.
+    } else if !resource.is(RscFlags::ORPHAN) {
+        status.note(Level::Info, ASSIGN, |status| format!("Resource {} cannot run anywhere", status[rsc].id));
+    } else if !resource.running_on.is_empty() {
+        status.note(Level::Info, ASSIGN, |status| format!("Stopping orphan resource {}", status[rsc].id));
     }
 }
 
@@ -43,8 +71,16 @@ fn limit_next_role(status: &mut Status, rsc: RscId) {
     }
     let is_frozen = !options.has_quorum && options.no_quorum_policy == NoQuorumPolicy::Freeze;
     let would_rise = resource.next_role > resource.role.max(Role::Stopped);
+    let wanted = resource.next_role;
     if !resource.is(RscFlags::MANAGED) || (is_frozen && would_rise) {
         resource.next_role = resource.role;
+    }
+
+    if is_frozen && would_rise {
+        status.note(Level::Notice, ASSIGN, |status| {
+            let (id, role, wanted) = (&status[rsc].id, status[rsc].role.name(), wanted.name());
+            format!("Resource {id} cannot be elevated from {role} to {wanted} due to no-quorum-policy=freeze")
+        });
     }
 }
 

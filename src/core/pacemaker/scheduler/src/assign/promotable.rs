@@ -10,7 +10,7 @@ use crate::{
 };
 use core_cib_model::values::{INFINITY, add_scores};
 use core_status::{NoQuorumPolicy, NodeIndex, Role, RscFlags, RscId, Status, sort::sort_list, without_instance};
-use core_types::Change;
+use core_types::{Change, Level};
 use std::collections::{HashMap, HashSet};
 
 /// The choice of roles for all promotable clones.
@@ -69,18 +69,31 @@ impl<'a> Promotions<'a> {
         }
         let status = &mut *placing.status;
         let limit = status[clone].clone_kind().filter(|_| status[clone].is(RscFlags::MANAGED));
-        let mut vacancies = limit.map_or(u32::MAX, |kind| kind.promoted_max);
+        let limit = limit.map_or(u32::MAX, |kind| kind.promoted_max);
+        let mut promoted = 0;
         for instance in status[clone].children.clone() {
             placing.trace.show_promotion_score(status, instance, self.rank(instance));
-            let is_candidate = self.rank(instance) >= 0 && vacancies > 0 && !is_frozen(status, instance);
-            match node_for_promotion(status, instance, clone).filter(|_| is_candidate) {
-                Some(node) => {
-                    vacancies -= 1;
+            let is_candidate = self.rank(instance) >= 0 && promoted < limit;
+            match node_for_promotion(status, instance, clone) {
+                Some(_) if is_candidate && is_frozen(status, instance) => {
+                    status.note(Level::Notice, "set_instance_role", |status| {
+                        format!("Clone instance {} cannot be promoted without quorum", status[instance].id)
+                    });
+                    leave_unpromoted(status, instance);
+                }
+                Some(node) if is_candidate => {
+                    promoted += 1;
+                    note_promotion(status, instance, node);
                     promote(status, clone, instance, node);
                 }
-                None => leave_unpromoted(status, instance),
+                _ => leave_unpromoted(status, instance),
             }
         }
+
+        status.note(Level::Info, "pcmk__set_instance_roles", |status| {
+            let possible = status[clone].clone_kind().map_or(0, |kind| kind.promoted_max);
+            format!("{}: Promoted {promoted} instances of a possible {possible}", status[clone].id)
+        });
         placing.record(clone, &Cause::Promotion);
     }
 
@@ -217,6 +230,18 @@ fn is_frozen(status: &Status, instance: RscId) -> bool {
     status[instance].role < Role::Promoted
         && !status.options.has_quorum
         && status.options.no_quorum_policy == NoQuorumPolicy::Freeze
+}
+
+fn note_promotion(status: &mut Status, instance: RscId, node: NodeIndex) {
+    if !status[instance].is(RscFlags::MANAGED) {
+        status.note(Level::Notice, "node_to_be_promoted_on", |status| {
+            format!("Unmanaged instance {} will be left promoted on {}", status[instance].id, status[node].name)
+        });
+    }
+    status.note(Level::Info, "set_instance_role", |status| {
+        let (id, role, node) = (&status[instance].id, status[instance].role.name(), &status[node].name);
+        format!("Choosing {id} ({role}) on {node} for promotion")
+    });
 }
 
 fn promote(status: &mut Status, clone: RscId, instance: RscId, node: NodeIndex) {

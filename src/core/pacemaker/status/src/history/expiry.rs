@@ -71,6 +71,7 @@ fn age_of(status: &mut Status, rsc: RscId, node: NodeIndex, entry: &HistoryEntry
     } else if status.recorded_failures(node, rsc).count == 0 {
         Age::Expired
     } else {
+        status.note_failures(node, rsc, status.recorded_failures(node, rsc).count, false);
         Age::ExpiredWithCount
     }
 }
@@ -139,5 +140,8 @@ fn has_changed_since(status: &mut Status, rsc: RscId, node: NodeIndex, entry: &H
         status.demands.defer(DeferredCheck { rsc, node, entry: entry.clone(), is_failure: true });
         return false;
     }
-    !matches!(Digests::compare(status, rsc, entry, node).change, Difference::None | Difference::Unknown)
+
+    let digests = Digests::compare(status, rsc, entry, node);
+    digests.note_change(status, rsc, entry, node);
+    !matches!(digests.change, Difference::None | Difference::Unknown)
 }

@@ -56,11 +56,25 @@ pub(super) fn read_state(status: &mut Status, id: NodeIndex, state: NodeState<'_
     status[id].online |= is_online;
     if status[id].is_unclean() {
         status.log.report(Level::Warning, "determine_online_status", format!("{} is unclean", status[id].name));
+    } else if status[id].online {
+        status.note(Level::Info, "determine_online_status", |status| describe_online(&status[id]));
     }
     let options = &status.options;
     if status[id].online && !options.has_quorum && options.no_quorum_policy == NoQuorumPolicy::Suicide {
         status.fence_node(id, "cluster does not have quorum", false);
     }
+}
+
+/// Returns the log line for a member that is online.
+fn describe_online(node: &Node) -> String {
+    let states = [
+        (node.is_leaving(), "shutting down"),
+        (node.pending, "pending"),
+        (node.is_standby(), "standby"),
+        (node.maintenance, "maintenance"),
+    ];
+    let state = states.into_iter().find_map(|(applies, state)| applies.then_some(state));
+    format!("{} is {}", node.name, state.unwrap_or("online"))
 }
 
 /// Applies the attributes that put a node into standby or maintenance, or shut it down.

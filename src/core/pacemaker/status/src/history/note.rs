@@ -115,6 +115,20 @@ impl Incident<'_> {
         });
     }
 
+    /// Notes that a probe has found a resource that the cluster did not start there.
+    pub(super) fn note_discovery(self, status: &mut Status) {
+        let role = match self.code {
+            _ if !self.entry.is_probe() || self.code == self.entry.expected() => return,
+            ocf::OK if self.entry.expected() == ocf::NOT_RUNNING => "active",
+            ocf::PROMOTED => "active and promoted",
+            _ => return,
+        };
+        status.note(Level::Info, "remap_operation", |status| {
+            let (id, node) = (&status[self.rsc].id, &status[self.node].name);
+            format!("Probe found {id} {role} on {node} at {}", self.time(status))
+        });
+    }
+
     /// Reports a failed stop that fencing cannot solve.
     pub(super) fn report_unrecoverable(self, status: &mut Status) {
         let (id, node, reason, time) =

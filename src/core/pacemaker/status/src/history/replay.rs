@@ -57,6 +57,9 @@ impl<'a> Replay<'a> {
         };
         let incident = Incident { rsc, node, entry, code: reading.code };
         let is_expired = has_expired(self.status, rsc, node, entry);
+        if reading.verdict == Verdict::Success {
+            incident.note_discovery(self.status);
+        }
         self.apply_facts(incident, reading, is_expired && self.status.has(Change::ExpiredResultsAreIgnored));
         if is_expired && self.forget(incident, reading.verdict) {
             return;

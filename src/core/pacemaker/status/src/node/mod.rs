@@ -8,7 +8,10 @@ pub use table::Nodes;
 
 use crate::{NodeIndex, RscId, Status, scores::Discovery};
 use core_cib_model::values::is_true;
-use core_messages::{attributes::FAIL_COUNT, departure::Departure};
+use core_messages::{
+    attributes::{FAIL_COUNT, UNFENCED_ATTRIBUTE},
+    departure::Departure,
+};
 use std::collections::BTreeMap;
 
 /// The type of a node in the configuration.
@@ -148,6 +151,12 @@ impl Node {
     #[must_use]
     pub fn has_fail_counts(&self) -> bool {
         self.attributes.keys().any(|name| name.starts_with(FAIL_COUNT))
+    }
+
+    /// Returns whether the node has been unfenced since it joined.
+    #[must_use]
+    pub fn is_unfenced(&self) -> bool {
+        self.attribute(UNFENCED_ATTRIBUTE).is_some_and(|time| time != "0")
     }
 
     /// Returns whether the node asked to be shut down (`pe__shutdown_requested()`).
