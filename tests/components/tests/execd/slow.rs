@@ -313,7 +313,6 @@ fn probes_wait_for_the_agents_of_a_killed_executor() {
 
 fn start_with_port(client: &mut TestClient) {
     client.register("r0", "Slow");
-    client.print_events(1);
     client.exec_with("r0", "start", 0, "", "lrmd_rsc_userdata_str=\"key\"", "port=\"80\"");
     client.print_events(1);
 }
