@@ -18,6 +18,8 @@ pub struct Site<'a> {
     pub remote_address: &'a str,
     /// Whether Debian's tools read the status. With `shutdown-lock`, they can take a remote node for offline.
     pub has_reference_tools: bool,
+    /// The agent of the device that cuts hosts off from their disks. The scheduler knows some by their names.
+    pub storage_agent: &'a str,
 }
 
 /// The fence devices.
@@ -323,7 +325,7 @@ impl Configuration {
              <configuration><crm_config>{}</crm_config><nodes/><resources>{}{}</resources><constraints>{}</constraints>{}\
              <rsc_defaults>{}</rsc_defaults><op_defaults>{}</op_defaults></configuration><status/></cib>",
             write_set("cluster_property_set", "cib-bootstrap-options", &options),
-            self.write_devices(),
+            self.write_devices(site),
             self.write_resources(site),
             self.write_constraints(),
             self.write_levels(),
@@ -333,12 +335,13 @@ impl Configuration {
     }
 
     /// Returns the primitives of the fence devices.
-    fn write_devices(&self) -> String {
+    fn write_devices(&self, site: Site<'_>) -> String {
         let device = |id: &str, kind: &str, hosts: &[(&str, &str)]| {
             let parameters = [&[("kind", kind)], hosts].concat();
             let provides: &[_] = if kind == "storage" { &[("provides", "unfencing")] } else { &[] };
+            let agent = if kind == "storage" { site.storage_agent } else { "fence_drill" };
             format!(
-                "<primitive id='{id}' class='stonith' type='fence_drill'>{}{}\
+                "<primitive id='{id}' class='stonith' type='{agent}'>{}{}\
                  <operations><op id='{id}-monitor' name='monitor' interval='60s'/></operations></primitive>",
                 write_set("instance_attributes", &format!("{id}-instance_attributes"), &parameters),
                 write_set("meta_attributes", &format!("{id}-meta_attributes"), provides),

@@ -26,7 +26,8 @@ const EMPTY_CIB: &str = "<cib crm_feature_set='3.16.1' validate-with='pacemaker-
 
 /// Returns a cluster without power.
 pub(crate) fn new_cluster(seed: u64, configuration: &Configuration, corosync: Corosync, is_traced: bool) -> Cluster {
-    let text = configuration.cib(Site { remote_address: "192.0.2.1", has_reference_tools: false });
+    let site = Site { remote_address: "192.0.2.1", has_reference_tools: false, storage_agent: "fence_scsi" };
+    let text = configuration.cib(site);
     let cib = Document::parse(&text, Limits::default()).expect("valid XML");
     let node =
         |host: &Host| Node::new(host.name().to_owned(), (*host != Host::REMOTE).then(|| node_id(host.0)), cib.clone());

@@ -78,7 +78,11 @@ pub(crate) fn configuration_of(scenario: &Scenario) -> String {
         return scenario.own_configuration();
     }
     let address = lan::address(index_of(scenario, Host::REMOTE), 0).to_string();
-    scenario.configuration.cib(Site { remote_address: &address, has_reference_tools: true })
+    scenario.configuration.cib(Site {
+        remote_address: &address,
+        has_reference_tools: true,
+        storage_agent: "fence_drill",
+    })
 }
 
 /// The hosts. Dropping them ends all of their processes, and saves their disks.
