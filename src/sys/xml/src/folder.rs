@@ -6,7 +6,7 @@ use core_types::paths::{FETCHED_SCHEMAS, SCHEMAS};
 use core_xml::Document;
 use std::{
     cell::{OnceCell, RefCell},
-    collections::{BTreeSet, HashMap},
+    collections::{BTreeSet, HashMap, hash_map::Entry},
     ffi::OsString,
     fs, io,
     path::{Path, PathBuf},
@@ -43,8 +43,8 @@ pub struct Folder {
     path: PathBuf,
     /// The folder with the newer schemas that a remote node has fetched.
     fetched: PathBuf,
-    /// The schemas that were compiled so far, or `None` for those that can't be compiled.
-    schemas: RefCell<HashMap<String, Option<Schema>>>,
+    /// The schemas that were compiled so far. One that can't be compiled is tried again, because its files may return.
+    schemas: RefCell<HashMap<String, Schema>>,
     /// A tool validates one CIB, and compiling a whole schema would take half of its time.
     first: OnceCell<Option<PartialSchema>>,
 }
@@ -127,6 +127,18 @@ impl Folder {
         (valid? && messages.is_empty()).then_some(Verdict { valid: true, messages })
     }
 
+    /// Compiles a whole schema. The error has the reasons.
+    fn compile(&self, schema: &str) -> Result<Schema, Vec<Message>> {
+        let file = self.folder_of(schema).join(format!("{schema}.rng"));
+        let simplified = core_cib::schema::simplified(schema, &|file| self.source(schema, file));
+        // errors in a schema are reported for its files
+        let compiled = simplified.and_then(|text| Schema::parse(&text).ok());
+        compiled.map_or_else(|| Schema::load(&file), Ok).map_err(|mut messages| {
+            messages.push(error_message(format!("Could not find/parse {}", file.display())));
+            messages
+        })
+    }
+
     /// Returns the folder with all files of a schema. Both have a `versions.rng`, and the installed one lacks the fetched names.
     fn folder_of(&self, schema: &str) -> &Path {
         let is_in = |folder: &Path| folder.join(format!("{schema}.rng")).exists();
@@ -142,7 +154,7 @@ const TOO_DEEP: &str = "a document nests deeper than libxml2 goes";
 
 impl Engine for Folder {
     /// Compiles a schema at its first use and validates a document with it. If the schema can't be compiled or libxml2
-    /// fails, the document counts as valid, with an error message.
+    /// fails, the document counts as invalid, with an error message.
     fn validate(&self, subject: Subject<'_>, schema: &str) -> Verdict {
         let mut schemas = self.schemas.borrow_mut();
         if let Subject::Tree(document) = subject
@@ -152,34 +164,25 @@ impl Engine for Folder {
             return verdict;
         }
 
-        let mut messages = Vec::new();
-        let compiled = schemas.entry(schema.to_owned()).or_insert_with(|| {
-            let file = self.folder_of(schema).join(format!("{schema}.rng"));
-            let simplified = core_cib::schema::simplified(schema, &|file| self.source(schema, file));
-            // errors in a schema are reported for its files
-            let compiled = simplified.and_then(|text| Schema::parse(&text).ok());
-            let compiled = compiled.map_or_else(|| Schema::load(&file), Ok);
-            compiled
-                .map_err(|new_messages| {
-                    messages = new_messages;
-                    messages.push(error_message(format!("Could not find/parse {}", file.display())));
-                })
-                .ok()
-        });
+        let compiled = match schemas.entry(schema.to_owned()) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(place) => match self.compile(schema) {
+                Ok(compiled) => place.insert(compiled),
+                Err(messages) => return Verdict { valid: false, messages },
+            },
+        };
         let tree = match subject {
             Subject::Tree(document) => Tree::build(document),
             Subject::Text { name, text } => Tree::parse(name, text),
         };
         let Some(mut tree) = tree else {
-            messages.push(error_message(TOO_DEEP.to_owned()));
-            return Verdict { valid: false, messages };
+            return Verdict { valid: false, messages: vec![error_message(TOO_DEEP.to_owned())] };
         };
-        let (valid, new_messages) = compiled.as_ref().map_or((None, Vec::new()), |schema| schema.validate(&mut tree));
-        messages.extend(new_messages);
+        let (valid, mut messages) = compiled.validate(&mut tree);
         if valid.is_none() {
             messages.push(error_message("Internal libxml error during validation".to_owned()));
         }
-        Verdict { valid: valid.unwrap_or(true), messages }
+        Verdict { valid: valid.unwrap_or(false), messages }
     }
 
     fn source(&self, schema: &str, file: &str) -> Option<String> {
@@ -216,6 +219,26 @@ mod tests {
             values += &format!("<value>pacemaker-{version}</value>");
         }
         write("versions.rng", &format!("<attribute name='validate-with'><choice>{values}</choice></attribute>"));
+    }
+
+    #[test]
+    fn no_cib_is_valid_until_the_files_of_its_schema_are_back() {
+        let folder = tempfile::tempdir().unwrap();
+        let cib = Document::parse("<cib validate-with='pacemaker-3.9'/>", Limits::default()).unwrap();
+
+        for name in ["pacemaker-3.9.rng", "versions.rng"] {
+            write_schemas(folder.path(), &["3.9"]);
+            let schemas = Folder::open(folder.path()).unwrap();
+
+            fs::write(folder.path().join(name), "<broken").unwrap();
+            assert!(!schemas.is_valid(&cib), "{name} is broken");
+            fs::remove_file(folder.path().join(name)).unwrap();
+            assert!(!schemas.is_valid(&cib), "{name} is missing");
+            assert!(schemas.take_messages().iter().any(|message| message.text.starts_with("Could not find/parse")));
+
+            write_schemas(folder.path(), &["3.9"]);
+            assert!(schemas.is_valid(&cib), "{name} is back");
+        }
     }
 
     #[test]

@@ -29,7 +29,7 @@ use core_xml::Document;
 
 /// An engine that validates and transforms documents with the schemas and stylesheets of a folder.
 pub trait Engine {
-    /// Validates a document against a schema. If there is no such schema, returns that the document is valid, with a message.
+    /// Validates a document against a schema. No document is valid under a schema that is missing or broken.
     fn validate(&self, subject: Subject<'_>, schema: &str) -> Verdict;
 
     /// Returns the text of a file that belongs to a schema; `None` if it is missing.
