@@ -115,6 +115,14 @@ fn secrets_reach_all_members_before_the_cib_changes() {
 }
 
 #[test]
+fn a_node_that_has_missed_a_new_secret_neither_uses_nor_spreads_the_old_one() {
+    let Some(host) = host() else { return };
+    let found = shell(&host, &format!("{CIB}scripts={SCRIPTS}\n{}", include_str!("scripts/scripts-stale.sh")));
+    let expected = "= 0\nn3\n= 0\nn2 n3\n= 103\n= 103\n= 103\n= 0\nn3\nnew\n= 0\n= 1\n= 64\n= 64\n= 0\n\n";
+    assert_eq!(found.stdout, expected, "{}", found.stderr);
+}
+
+#[test]
 fn a_secret_stays_in_the_cib_if_an_active_remote_node_cannot_get_it() {
     let Some(host) = host() else { return };
     let script = r#"
