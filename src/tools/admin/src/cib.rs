@@ -1,6 +1,7 @@
 //! The CIB that the environment selects: a shadow CIB, a file, another host's, or by default this host's.
 
 use crate::input::Origin;
+use core_cib::Checks;
 use core_cib::attribute::Store;
 use core_cib::schema::{Acceptance, Refusal, Schemas};
 use core_messages::{
@@ -23,6 +24,9 @@ use sys_xml::Folder;
 
 /// What a failure to open the CIB begins with.
 pub const NO_CIB: &str = "Could not connect to the CIB";
+
+/// Maximum number of attempts of a change that others keep overtaking.
+const ATTEMPTS_MAX: usize = 100;
 
 /// An open CIB.
 pub enum Cib {
@@ -104,6 +108,26 @@ impl Cib {
         self.perform(Command { section: Some(section.to_owned()), data: Some(data), ..command }).map(drop)
     }
 
+    /// Removes an attribute from a resource's own element. No request does just that, so this sends a patch for the epoch that it
+    /// has read, and starts again if the configuration has changed meanwhile.
+    pub fn remove_resource_attribute(&mut self, id: &str, name: &str, release: Release) -> Result<(), Code> {
+        repeat_after(CibError::OldData, || {
+            let old = self.query(None)?;
+            let mut new = old.clone();
+            let section = core_cib::find_section(&new, Some("resources")).ok_or(CibError::NotFound)?;
+            let resource =
+                new.walk(section).nodes().find(|node| new.id(*node) == Some(id)).ok_or(CibError::NotFound)?;
+            new.remove_attribute(resource, name);
+            let Some(mut patch) = core_cib::difference(&old, new, Checks::None, release) else { return Ok(()) };
+
+            let epochs = ["admin_epoch", "epoch"].map(|name| Some((name, old.attribute(old.root(), name)?)));
+            let version = patch.append_element(patch.root(), "version");
+            patch.append_element_with(version, "source", epochs.into_iter().flatten());
+            let command = Command::new(Operation::ApplyPatch, CallOptions::SYNC_CALL);
+            self.perform(Command { data: Some(patch), ..command }).map(drop)
+        })
+    }
+
     /// Removes a resource whose element has the name `kind`. Succeeds if there is none.
     pub fn delete_resource(&mut self, kind: &str, id: &str) -> Result<(), Code> {
         self.change(Operation::Delete, "resources", core_admin::element(kind, &[("id", id)]))
@@ -123,6 +147,12 @@ impl Store for Cib {
         let (refusal, output) = self.call(command);
         refusal.map_or(Ok(output), Err)
     }
+}
+
+/// Runs a conditional change again while it fails with `conflict`, at most [`ATTEMPTS_MAX`] times.
+pub(crate) fn repeat_after(conflict: CibError, mut change: impl FnMut() -> Result<(), Code>) -> Result<(), Code> {
+    let mut results = (0..ATTEMPTS_MAX).map(|_| change());
+    results.find(|result| !result.is_err_and(|code| code == conflict)).unwrap_or(Err(conflict.into()))
 }
 
 /// Returns the host's schemas. Each one is read when it is needed.
@@ -153,12 +183,12 @@ fn open_file(path: &Path, release: Release) -> Result<Cib, RequestError> {
     let refuse = |error: CibError, cause: String| {
         RequestError::because(Code::from(error), format!("{}: {cause}", path.display()))
     };
-    let document = CibFile::read(path).map_err(|error| match &error {
+    let (document, original) = CibFile::read(path).map_err(|error| match &error {
         FileError::Io(cause) if cause.kind() == ErrorKind::NotFound => refuse(CibError::NotFound, error.to_string()),
         _ => refuse(CibError::Schema, error.to_string()),
     })?;
     let schemas = schemas(release);
-    let mut file = CibFile::new(path, document);
+    let mut file = CibFile::new(path, document, original);
     if file.cib().lacks_schema(release) {
         return Err(refuse(CibError::Schema, "the element cib needs the attribute validate-with".to_owned()));
     }

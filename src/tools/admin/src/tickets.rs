@@ -1,31 +1,37 @@
 //! Reads and changes tickets, for `crm_ticket` and `pcmk_ticket_*()`. Where an id is optional, `None` selects all tickets.
 
-use crate::{TIMES, cib::Cib};
+use crate::{
+    TIMES,
+    cib::{Cib, repeat_after},
+};
 use core_admin::{
     element,
     monitor::tickets::{self, Shown},
 };
+use core_cib::attribute::Store;
 use core_cib_model::{status::names, values::is_true};
 use core_messages::{
-    cib::{CibError, Operation},
+    cib::{CallOptions, CibError, Command, Operation},
     results::Code,
 };
 use core_status::{Markup, Status, in_hash_order};
-use core_xml::{Document, Element, is_name};
+use core_xml::{Document, Element, XPath, is_name};
 use std::collections::BTreeMap;
 
 /// The attribute that says whether this site has a ticket.
 pub const GRANTED: &str = "granted";
+/// The XPath of all tickets' states.
+const TICKETS: &str = "/cib/status/tickets";
 
 /// Returns the states of all tickets. booth needs them often, and the rest of the CIB can be large.
-fn states(cib: &mut Cib) -> Result<Option<Document>, Code> {
-    cib.query(Some("/cib/status/tickets"))
-        .map(Some)
+fn states(cib: &mut impl Store) -> Result<Option<Document>, Code> {
+    let query = Command::new(Operation::Query, CallOptions::SYNC_CALL | CallOptions::SCOPE_LOCAL | CallOptions::XPATH);
+    cib.perform(Command { section: Some(TICKETS.to_owned()), ..query })
         .or_else(|code| if code == CibError::NotFound { Ok(None) } else { Err(code) })
 }
 
 /// Returns the states of one ticket. A CIB that was edited by hand can have several.
-fn states_of(cib: &mut Cib, id: &str) -> Result<Vec<Document>, Code> {
+fn states_of(cib: &mut impl Store, id: &str) -> Result<Vec<Document>, Code> {
     let Some(all) = states(cib)? else { return Ok(Vec::new()) };
     Ok(all.elements(all.root()).filter(|state| all.id(*state) == Some(id)).map(|state| all.extract(state)).collect())
 }
@@ -109,8 +115,9 @@ pub fn delete(cib: &mut Cib, id: &str) -> Result<bool, Code> {
     let states = states_of(cib, id)?;
     let had_state = !states.is_empty();
 
-    for state in states {
-        cib.change(Operation::Delete, "status", state)?;
+    // With all attributes in the request, a state that has just changed would stay.
+    for _ in states {
+        cib.change(Operation::Delete, "status", element(names::TICKET_STATE, &[("id", id)]))?;
     }
     Ok(had_state)
 }
@@ -139,12 +146,17 @@ impl Edit<'_> {
         self.names().any(|name| name == GRANTED)
     }
 
-    /// Sets and removes attributes. A change that only sets some sends no others: it could undo a revocation by booth.
-    pub fn apply(&self, cib: &mut Cib, id: &str) -> Result<(), Code> {
+    /// Sets and removes attributes. Never writes back an old value, which could undo a revocation by booth.
+    pub fn apply(&self, cib: &mut impl Store, id: &str) -> Result<(), Code> {
+        repeat_after(CibError::NotFound, || self.apply_once(cib, id))
+    }
+
+    /// Only a replacement can remove an attribute. It fails with [`CibError::NotFound`] if the state has changed meanwhile.
+    fn apply_once(&self, cib: &mut impl Store, id: &str) -> Result<(), Code> {
         let old = states_of(cib, id)?.into_iter().next();
         let was_granted = old.as_ref().and_then(|old| old.attribute(old.root(), GRANTED)).is_some_and(is_true);
         let replaced = old.filter(|old| self.removed.iter().any(|name| old.attribute(old.root(), name).is_some()));
-        let is_replaced = replaced.is_some();
+        let unchanged = replaced.as_ref().map(xpath_of);
 
         let mut state = replaced.unwrap_or_else(|| element(names::TICKET_STATE, &[("id", id)]));
         state.remove_attributes(state.root(), |name| self.removed.iter().any(|deleted| deleted == name));
@@ -154,13 +166,27 @@ impl Edit<'_> {
                 state.set_attribute(state.root(), "last-granted", &sys_cib::now().timestamp().to_string());
             }
         }
-        if is_replaced {
-            return cib.change(Operation::Replace, "status", state);
-        }
 
-        let mut status = Document::new("status");
-        let tickets = status.append_element(status.root(), "tickets");
-        status.insert_copy(tickets, None, &state, state.root());
-        if self.values.is_empty() { Ok(()) } else { cib.change(Operation::Modify, "status", status) }
+        let command = if unchanged.is_some() {
+            let command = Command::new(Operation::Replace, CallOptions::SYNC_CALL | CallOptions::XPATH);
+            Command { section: unchanged, data: Some(state), ..command }
+        } else if self.values.is_empty() {
+            return Ok(());
+        } else {
+            let mut status = Document::new("status");
+            let tickets = status.append_element(status.root(), "tickets");
+            status.insert_copy(tickets, None, &state, state.root());
+            let command = Command::new(Operation::Modify, CallOptions::SYNC_CALL);
+            Command { section: Some("status".to_owned()), data: Some(status), ..command }
+        };
+        cib.perform(command).map(drop)
     }
+}
+
+/// Returns an XPath that finds a ticket's state as long as it has exactly these attributes.
+fn xpath_of(state: &Document) -> String {
+    let condition = |name, value| format!("[@*[name()='{name}']={}]", XPath::literal(value));
+    let conditions: Vec<String> =
+        state.attributes(state.root()).map(|own| condition(own.name(), own.value())).collect();
+    format!("{TICKETS}/{}{}[count(@*)={}]", names::TICKET_STATE, conditions.concat(), conditions.len())
 }

@@ -27,6 +27,15 @@ bad_input() {
   holds '[ $(crm_resource -r u -g fake) = Köln ]'
 }
 
+concurrent_changes() {
+  for round in $(seq 15); do
+    crm_resource -Qr r --element -p description -v $round && crm_resource -Qr r --element -d description || echo "round $round has failed"
+  done &
+  for round in $(seq 30); do crm_resource -Qr r --meta -p note-$round -v 1; done
+  wait $!
+  holds '[ $(cibadmin -Q -o resources | grep -c name=.note-) = 30 ] && ! cibadmin -Q -o resources | grep description'
+}
+
 waits() {
   install_agents
   touch /run/hang-start
@@ -43,6 +52,13 @@ waits() {
   holds '! grep "^Set " /run/second'
   kill $!; wait
   holds '! role | grep stopped'
+  crm_resource -r r --restart > /dev/null 2>&1 &
+  await 'role | grep stopped'
+  exits 0 crm_resource -r r --meta -p target-role -v Stopped
+  kill $!; wait
+  holds 'role | grep Stopped'
+  exits 0 crm_resource -r r --meta -d target-role
+  concurrent_changes
   rm /run/hang-stop
   exits 0 crm_resource --wait
   cibadmin -C -o resources -X "<clone id='c'>$(primitive i Dummy)</clone>"
@@ -107,6 +123,12 @@ clearing() (
     crm_resource -Q $command
     holds "! pins | grep cli-ban # $command"
   done
+  for command in '-U' '-M -N n2'; do
+    crm_resource -Qr c -B -N n2
+    exits 0 crm_resource -Qr db $command
+    holds "grep 'Removing constraint: cli-ban-c-on-n2' /run/out # $command"
+  done
+  crm_resource -QUr db
   exits 0 crm_resource -r mail -U
   holds 'grep "Keeping constraint cli-prefer-g;" /run/out'
   for commands in '-r db -M --promoted:db' '-r db -B:c' '-r c -B:db'; do

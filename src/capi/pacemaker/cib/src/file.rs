@@ -18,7 +18,7 @@ use std::ffi::{CStr, CString, c_char, c_int, c_uint};
 use std::path::{Path, PathBuf};
 use std::ptr::{null, null_mut};
 use std::rc::Rc;
-use sys_cib::{CibFile, FileError, Outcome as Done, SaveError};
+use sys_cib::{CibFile, FileError, Outcome as Done};
 use sys_xml::node::XmlNode;
 
 /// The private data of a file variant.
@@ -57,7 +57,7 @@ impl FileCib {
     /// Reads and validates the file, and adds a missing status section. Fails with `-ENXIO` if the file does not exist,
     /// and with the schema error for every other problem.
     fn read(&self) -> Result<CibFile, c_int> {
-        let mut document = CibFile::read(&self.path).map_err(|error| match error {
+        let (mut document, original) = CibFile::read(&self.path).map_err(|error| match error {
             FileError::Io(_) if !schemas::is_standard_input(&self.path) && !self.path.exists() => ENXIO,
             error => {
                 log!(Error, c"filename2xml", "Couldn't parse {}: {error}", self.path.display());
@@ -70,7 +70,7 @@ impl FileCib {
             log!(Error, c"load_file_cib", "CIB does not validate against {schema}");
             return Err(CibError::Schema.rc());
         }
-        Ok(CibFile::new(&self.path, document))
+        Ok(CibFile::new(&self.path, document, original))
     }
 }
 
@@ -202,11 +202,6 @@ unsafe extern "C-unwind" fn cib_file_signoff(cib: *mut CibHandle) -> c_int {
         Ok(false) => 0,
         Ok(true) => {
             log!(Info, FUNCTION, "Wrote CIB to {path}");
-            0
-        }
-        // counts as written, as in the reference
-        Err(reason @ SaveError::Unprivileged) => {
-            log!(Error, c"cib_file_write_live", "{reason}");
             0
         }
         Err(reason) => {

@@ -65,7 +65,7 @@ impl<'a> StoredPin<'a> {
         let is_same = find(self.target).zip(find(name)).is_some_and(|(target, named)| {
             widen(target) == widen(named) || (self.pin.is_promotion && target == status.resources.top_level(named))
         });
-        is_same || self.target == name || self.pin.resource == sanitize_id(name)
+        is_same || self.target == name || self.pin.is_named_after(name)
     }
 
     /// Returns whether this pin must go so that a new one works.
@@ -75,13 +75,15 @@ impl<'a> StoredPin<'a> {
     }
 }
 
-/// Returns the requests that make the section `constraints` have these constraints as it had them before.
+/// Returns the requests that make the section `constraints` have these constraints as it had them before. `own` has the
+/// constraints that the command has tried to add. What others have added or changed meanwhile stays.
 #[must_use]
-pub fn restorations(ids: &[String], before: &Document, now: &Document) -> Vec<(Operation, Document)> {
+pub fn restorations(ids: &[String], own: &[Document], before: &Document, now: &Document) -> Vec<(Operation, Document)> {
     let request = |id: &String| {
         let [old, new] = [before, now].map(|section| Some(section.extract(*section.with_id(id).first()?)));
         let digest = |constraint: &Document| cib_digest(constraint, constraint.root());
         match (old, new) {
+            (_, Some(new)) if !own.iter().any(|own| is_stored_as(own, &new)) => None,
             (Some(old), Some(new)) => (digest(&old) != digest(&new)).then_some((Operation::Replace, old)),
             (Some(old), None) => Some((Operation::Create, old)),
             (None, Some(_)) => Some((Operation::Delete, element("rsc_location", &[("id", id)]))),
@@ -89,6 +91,15 @@ pub fn restorations(ids: &[String], before: &Document, now: &Document) -> Vec<(O
         }
     };
     ids.iter().filter_map(request).collect()
+}
+
+/// Returns whether a stored constraint has all values of a pin's. The name of the role depends on the schema.
+fn is_stored_as(own: &Document, stored: &Document) -> bool {
+    own.walk(own.root()).nodes().all(|part| {
+        let Some(found) = own.id(part).and_then(|id| stored.with_id(id).first()) else { return false };
+        own.attributes(part)
+            .all(|pair| pair.name() == "role" || stored.attribute(*found, pair.name()) == Some(pair.value()))
+    })
 }
 
 impl Pin<'_> {
@@ -101,6 +112,12 @@ impl Pin<'_> {
         } else {
             format!("cli-prefer-{resource}")
         })
+    }
+
+    /// Returns whether the id of a stored pin names this resource. Upstream finds no other pins for it.
+    #[must_use]
+    pub fn is_named_after(&self, resource: &str) -> bool {
+        self.resource == sanitize_id(resource)
     }
 
     /// Returns the constraint. `promoted` is the name of that role in the CIB's schema.

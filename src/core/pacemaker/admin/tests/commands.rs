@@ -2,7 +2,7 @@
 
 use core_admin::{
     forecast::{after, pending_actions},
-    pin::{Pin, check_temporary},
+    pin::{Pin, check_temporary, restorations},
     restart::{Refusal, Restart, Stop},
 };
 use core_cib_model::values::DateTime;
@@ -73,4 +73,18 @@ fn a_restart_waits_for_the_resources_that_depend_on_it() {
         assert_eq!(restart.remaining(before, &task), ["a", "b"]);
         assert_eq!(restart.remaining(done, &task), [""; 0]);
     }
+}
+
+#[test]
+fn a_failed_move_undoes_only_its_own_constraint() {
+    let pin = Pin { resource: "a", node: "n1", is_ban: false, is_promotion: false, end: None };
+    let undone = |node| {
+        let mut now = Document::new("constraints");
+        let constraint = Pin { node, ..pin }.constraint("Promoted");
+        now.insert_copy(now.root(), None, &constraint, constraint.root());
+        restorations(&[pin.id()], &[pin.constraint("Promoted")], &Document::new("constraints"), &now).len()
+    };
+
+    assert_eq!(undone("n1"), 1);
+    assert_eq!(undone("n2"), 0, "another administrator has moved the resource meanwhile");
 }

@@ -2,7 +2,7 @@
 
 use crate::{
     clock::now,
-    plain::{FileError, read_plain, write_plain},
+    plain::{FileError, read_content, write_plain},
     write::{Failed, Owner, write},
 };
 use core_cib::{
@@ -11,9 +11,15 @@ use core_cib::{
 };
 use core_messages::{DAEMON_USER, cib::Command};
 use core_types::{LogLine, Release, paths};
-use core_xml::{Document, Escapes};
-use nix::unistd::{User, geteuid};
+use core_xml::{Document, Escapes, Limits};
+use nix::{
+    fcntl::{FcntlArg, fcntl},
+    libc,
+    unistd::{User, geteuid},
+};
 use std::{
+    fs::File,
+    hash::{DefaultHasher, Hasher},
     io,
     path::{Path, PathBuf},
 };
@@ -26,7 +32,20 @@ const CLUSTER_FILE: &str = "cib.xml";
 pub struct CibFile {
     path: PathBuf,
     cib: Cib,
+    original: Fingerprint,
     is_changed: bool,
+}
+
+/// A checksum of what a file held when it was read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Fingerprint(u64);
+
+impl Fingerprint {
+    fn of(content: &[u8]) -> Fingerprint {
+        let mut hasher = DefaultHasher::new();
+        hasher.write(content);
+        Fingerprint(hasher.finish())
+    }
 }
 
 /// What a request has done.
@@ -44,6 +63,9 @@ pub enum SaveError {
     /// The file can't be written.
     #[error("{0}")]
     Io(#[from] io::Error),
+    /// Writing would undo another program's change.
+    #[error("another program has changed it meanwhile; repeat the command")]
+    Overtaken,
     /// This user may not write the cluster's own file.
     #[error("Must be root or {DAEMON_USER} to modify live CIB")]
     Unprivileged,
@@ -57,18 +79,20 @@ impl CibFile {
     ///
     /// # Errors
     /// See [`FileError`].
-    pub fn read(path: &Path) -> Result<Document, FileError> {
-        let mut document = read_plain(path)?;
+    pub fn read(path: &Path) -> Result<(Document, Fingerprint), FileError> {
+        let content = read_content(path)?;
+        let fingerprint = Fingerprint::of(&content);
+        let mut document = Document::parse_file(content, Limits::default())?;
         if document.child(document.root(), Some("status")).is_none() {
             document.append_element(document.root(), "status");
         }
-        Ok(document)
+        Ok((document, fingerprint))
     }
 
     /// Takes what [`CibFile::read`] has returned, which the caller must validate.
     #[must_use]
-    pub fn new(path: &Path, document: Document) -> CibFile {
-        CibFile { path: path.to_owned(), cib: Cib::with_any_root(document), is_changed: false }
+    pub fn new(path: &Path, document: Document, original: Fingerprint) -> CibFile {
+        CibFile { path: path.to_owned(), cib: Cib::with_any_root(document), original, is_changed: false }
     }
 
     /// Returns whether the CIB matches its schema. See [`Cib::validate`].
@@ -179,6 +203,25 @@ impl CibFile {
         })
     }
 
+    /// Locks the file against other writers, and fails if it no longer holds what was read. Returns `None` for what is no regular
+    /// file that this user can write.
+    fn lock_if_unchanged(&self) -> Result<Option<File>, SaveError> {
+        if !self.path.is_file() {
+            return Ok(None);
+        }
+        let Ok(file) = File::options().write(true).open(&self.path) else { return Ok(None) };
+
+        // Not flock(2): a script may hold that lock around this very program.
+        let (l_type, l_whence) = (libc::F_WRLCK as libc::c_short, libc::SEEK_SET as libc::c_short);
+        let whole = libc::flock { l_type, l_whence, l_start: 0, l_len: 0, l_pid: 0 };
+        let _ignored = fcntl(&file, FcntlArg::F_OFD_SETLKW(&whole)); // some file systems have no locks
+
+        if Fingerprint::of(&read_content(&self.path)?) != self.original {
+            return Err(SaveError::Overtaken);
+        }
+        Ok(Some(file))
+    }
+
     /// Writes the CIB if it has changed, and returns whether it has. Adds details to `lines`.
     ///
     /// # Errors
@@ -187,6 +230,8 @@ impl CibFile {
         if !self.is_changed {
             return Ok(false);
         }
+        let _lock = self.lock_if_unchanged()?;
+
         let folder = Path::new(paths::CIB);
         let cluster_file = folder.join(CLUSTER_FILE).canonicalize();
         if !cluster_file.is_ok_and(|file| self.path.canonicalize().is_ok_and(|path| path == file)) {
@@ -203,5 +248,23 @@ impl CibFile {
         let stored = stored::store(&self.cib, &sys_os::local_time().text(), Escapes::of_release(release));
         write((folder, CLUSTER_FILE), &stored, owner, &mut None, lines).map_err(SaveError::Cluster)?;
         Ok(true)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_that_another_program_has_changed_is_not_overwritten() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(file.path(), "<cib epoch='1'/>").unwrap();
+        let [first, second] = [(); 2].map(|()| {
+            let (document, original) = CibFile::read(file.path()).unwrap();
+            CibFile { is_changed: true, ..CibFile::new(file.path(), document, original) }
+        });
+
+        assert!(matches!(first.save(Release::OLDEST, &mut Vec::new()), Ok(true)));
+        assert!(matches!(second.save(Release::OLDEST, &mut Vec::new()), Err(SaveError::Overtaken)));
     }
 }

@@ -11,7 +11,7 @@ mod shadow;
 mod write;
 
 pub use clock::{local, now, to_date_time};
-pub use file::{CibFile, Outcome, SaveError};
+pub use file::{CibFile, Fingerprint, Outcome, SaveError};
 pub use plain::{FileError, read_content, read_plain, write_content, write_plain, write_quickly};
 pub use shadow::{selected_file, selected_shadow, shadow_file, temporary_folder};
 pub use write::{Failed, FileStamps, Owner, write};

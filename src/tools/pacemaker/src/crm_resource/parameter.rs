@@ -186,12 +186,17 @@ impl<'a> Job<'a> {
             return Err(Failure::usage(format_args!("'{name}' cannot be changed")));
         }
         let id = without_instance(&self.status[self.defined_rsc()?].id);
-        let mut own = stored.extract(*stored.with_id(id).first().ok_or(Failure::silent(exit::NO_SUCH_OBJECT))?);
+        let own = stored.with_id(id).first().and_then(|own| stored.name(*own));
+        let kind = own.ok_or(Failure::silent(exit::NO_SUCH_OBJECT))?;
+
+        // Replacing the element would undo what others have changed in it since it was read.
         match value {
-            Some(value) => own.set_attribute(own.root(), name, value),
-            None => own.remove_attribute(own.root(), name),
+            Some(value) => {
+                cib.change(Operation::Modify, SECTION, core_admin::element(kind, &[("id", id), (name, value)]))
+            }
+            None => cib.remove_resource_attribute(id, name, self.status.input.release),
         }
-        cib.change(Operation::Replace, SECTION, own).map_err(refused)?;
+        .map_err(refused)?;
         self.output.remark(value.map_or_else(
             || format!("Deleted attribute: {name}"),
             |value| format!("Set attribute: name={name} value={value}"),

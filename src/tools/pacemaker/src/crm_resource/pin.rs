@@ -28,6 +28,8 @@ fn remove(cib: &mut Cib, pin: &Pin<'_>) -> Outcome {
 pub(super) struct Backup {
     ids: Vec<String>,
     section: Document,
+    /// The constraints of the new pins.
+    own: Vec<Document>,
 }
 
 /// Returns the constraints as they are stored, which may be in an older schema. Access rules may hide all of them.
@@ -43,12 +45,12 @@ impl Backup {
         let mut ids: Vec<String> = replaced_by(status, pins).chain(pins.iter().copied()).map(|pin| pin.id()).collect();
         ids.sort();
         ids.dedup();
-        Ok(Backup { ids, section: query(cib)? })
+        Ok(Backup { ids, section: query(cib)?, own: pins.iter().map(|pin| pin.constraint("Promoted")).collect() })
     }
 
-    /// Restores the constraints that have changed, however far a command has come.
+    /// Undoes the command's own changes, however far it has come.
     pub(super) fn restore(&self, cib: &mut Cib) -> Outcome {
-        let mut requests = restorations(&self.ids, &self.section, &query(cib)?).into_iter();
+        let mut requests = restorations(&self.ids, &self.own, &self.section, &query(cib)?).into_iter();
         requests.try_for_each(|(operation, data)| cib.change(operation, SECTION, data).map_err(refused))
     }
 }
@@ -104,8 +106,14 @@ impl<'a> Job<'a> {
     }
 
     /// Adds pins in place of those that contradict them.
-    pub(super) fn add(&self, cib: &mut Cib, pins: &[Pin<'_>]) -> Outcome {
-        replaced_by(self.status, pins).try_for_each(|old| remove(cib, &old))?;
+    pub(super) fn add(&mut self, cib: &mut Cib, pins: &[Pin<'_>]) -> Outcome {
+        let status = self.status;
+        for old in replaced_by(status, pins) {
+            remove(cib, &old)?;
+            if !pins.iter().any(|new| old.is_named_after(new.resource)) {
+                self.output.error(format_args!("Removing constraint: {}", old.id()));
+            }
+        }
         pins.iter().try_for_each(|pin| self.add_one(cib, pin))
     }
 
@@ -188,7 +196,10 @@ impl<'a> Job<'a> {
             let (id, target) = (stored.pin.id(), stored.target);
             if options.resource.as_ref().is_none_or(|name| stored.belongs_to(status, name)) {
                 remove(cib, &stored.pin)?;
-                self.output.remark(format_args!("Removing constraint: {id}"));
+                let line = format!("Removing constraint: {id}");
+                let is_expected = options.resource.as_ref().is_none_or(|name| stored.pin.is_named_after(name));
+                // --quiet hides only what upstream removes, too
+                if self.output.is_quiet && !is_expected { self.output.error(line) } else { self.output.remark(line) }
             } else if status.resources.find_or_instance(target).map(top) == named.map(top) {
                 // it holds back the named resource, too
                 self.output.remark(format_args!("Keeping constraint {id}; to remove it, use --resource {target}"));

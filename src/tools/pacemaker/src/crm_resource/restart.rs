@@ -21,6 +21,9 @@ use core_messages::exit;
 use core_status::{Role, Task};
 use std::time::Instant;
 
+/// The `target-role` during a restart. pcs and crmsh write `Stopped`, so a resource that they disable meanwhile stays so.
+const STOPPED: &str = "stopped";
+
 /// What keeps a resource stopped.
 enum StopMethod<'a> {
     Ban(Pin<'a>, Box<Backup>),
@@ -48,11 +51,11 @@ impl<'a> Job<'a> {
         self.await_task(cib, &stopped?, &Task::Start, &mut waiter)
     }
 
-    /// Restores the values that have changed. A refused request has changed none.
+    /// Restores the values that this command has set, unless somebody else has changed them since.
     fn restore_roles(&mut self, cib: &mut Cib, slots: &[Slot]) -> Outcome {
         let stored = cib.query(Some(SECTION)).map_err(refused)?;
         let value = |slot: &Slot| stored.attribute(*stored.with_id(&slot.id).first()?, "value");
-        let mut changed = slots.iter().filter(|slot| value(slot) != slot.value.as_deref());
+        let mut changed = slots.iter().filter(|slot| value(slot) == Some(STOPPED));
         changed.try_for_each(|slot| self.store(cib, slot, slot.value.as_deref()))
     }
 
@@ -97,7 +100,7 @@ impl<'a> Job<'a> {
     fn stop(&mut self, cib: &mut Cib, method: &StopMethod<'_>, waiter: &mut Waiter) -> Outcome<Restart> {
         match method {
             StopMethod::Ban(ban, _) => self.add(cib, &[*ban]),
-            StopMethod::Roles(slots) => slots.iter().try_for_each(|slot| self.store(cib, slot, Some("stopped"))),
+            StopMethod::Roles(slots) => slots.iter().try_for_each(|slot| self.store(cib, slot, Some(STOPPED))),
         }?;
         let [stopped, untouched] = [&waiter.status(cib)?, self.status].map(|status| forecast::after(status, |_| ()));
         let restart =
