@@ -262,21 +262,34 @@ impl Daemon {
         }
     }
 
-    /// Enables writes to disk again (SIGPIPE). The CIB is written at its next change.
+    /// Enables writes to disk, and repeats a failed one at once (SIGPIPE).
     pub(crate) fn enable_writes(&self) {
         self.disk.enable_writes();
+        self.with_manager(|manager, _| manager.retry_write());
     }
 
     /// Starts the writes to disk, beginning with the initial CIB.
     pub(crate) fn start_writing(self: &Rc<Daemon>) {
         let daemon = self.clone();
-        self.disk.start(move || daemon.manager.borrow().cib().clone());
+        let newest = move || daemon.manager.borrow().cib().clone();
+        let daemon = self.clone();
+        let report = move |is_written, lines| {
+            daemon.with_manager(|manager, system| manager.handle_write_result(is_written, lines, system.now));
+        };
+        self.disk.start(newest, report);
         self.request_write("start");
     }
 
-    /// Waits until the newest CIB is on the disk.
+    /// Waits until the newest CIB is on the disk, or the last attempt has failed.
     pub(crate) async fn finish_writing(&self) {
-        self.disk.finish().await;
+        self.disk.flush().await;
+        self.with_manager(|manager, _| manager.retry_write());
+        self.disk.flush().await;
+
+        if let Some(reason) = self.manager.borrow().write_failure() {
+            let text = format!("Exiting without the latest configuration on this node's disk: {reason}");
+            self.log(Level::Critical, "cib_diskwrite_complete", &text);
+        }
     }
 }
 

@@ -1,15 +1,16 @@
-//! Writes the CIB to disk, independently of the requests from clients.
+//! Writes the CIB to disk, independently of the requests from clients. The manager decides when.
 
+use crate::files;
 use core_cib::{Cib, stored};
-use core_types::Level;
+use core_types::{Level, LogLine};
 use core_xml::Escapes;
-use std::cell::{Cell, RefCell};
-use std::path::PathBuf;
+use std::cell::Cell;
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
-use sys_cib::Failed;
+use sys_cib::{Failed, FileStamps};
 use sys_pacemaker_daemon::Logger;
 use tokio::sync::Notify;
-use tokio::task::{JoinHandle, spawn_blocking, spawn_local};
+use tokio::task::{spawn_blocking, spawn_local};
 
 /// State of the writes to disk.
 pub(crate) struct Disk {
@@ -19,9 +20,9 @@ pub(crate) struct Disk {
     enabled: Cell<bool>,
     /// Whether there is a CIB that was not written yet.
     is_write_requested: Cell<bool>,
+    is_writing: Cell<bool>,
     wake: Notify,
-    is_ending: Cell<bool>,
-    writer: RefCell<Option<JoinHandle<()>>>,
+    has_written: Notify,
 }
 
 impl Disk {
@@ -32,9 +33,9 @@ impl Disk {
             logger,
             enabled: Cell::new(enabled),
             is_write_requested: Cell::new(false),
+            is_writing: Cell::new(false),
             wake: Notify::new(),
-            is_ending: Cell::new(false),
-            writer: RefCell::new(None),
+            has_written: Notify::new(),
         }
     }
 
@@ -52,61 +53,58 @@ impl Disk {
         }
     }
 
-    /// Starts the writer. `newest` returns the CIB to write.
-    pub(crate) fn start(self: &Rc<Disk>, newest: impl Fn() -> Cib + 'static) {
-        *self.writer.borrow_mut() = Some(spawn_local(self.clone().run(newest)));
+    /// Starts the writer. `newest` returns the CIB to write. `report` learns whether it was written, and gets the lines for
+    /// the log.
+    pub(crate) fn start(
+        self: &Rc<Disk>,
+        newest: impl Fn() -> Cib + 'static,
+        report: impl Fn(bool, Vec<LogLine>) + 'static,
+    ) {
+        spawn_local(self.clone().run(newest, report));
     }
 
-    /// Waits until the newest CIB is on the disk.
-    pub(crate) async fn finish(&self) {
-        self.is_ending.set(true);
-        self.wake.notify_one();
-        let writer = self.writer.borrow_mut().take();
-        if let Some(writer) = writer {
-            let _ignored = writer.await; // the daemon ends anyway
+    /// Waits until all requested writes have their results.
+    pub(crate) async fn flush(&self) {
+        while self.is_write_requested.get() || self.is_writing.get() {
+            self.has_written.notified().await;
         }
     }
 
     /// Writes the newest CIB whenever a write was requested. Changes during a write are written together, right
-    /// after it: their clients have had their replies. A failed write disables further requests.
-    async fn run(self: Rc<Disk>, newest: impl Fn() -> Cib) {
-        let mut file_stamps = None;
+    /// after it: their clients have had their replies.
+    async fn run(self: Rc<Disk>, newest: impl Fn() -> Cib, report: impl Fn(bool, Vec<LogLine>)) {
+        let mut stamps = None;
         loop {
             if !self.is_write_requested.take() {
-                if self.is_ending.get() {
-                    return;
-                }
                 self.wake.notified().await;
                 continue;
             }
+
             let (cib, root, escapes) = (newest(), self.root.clone(), self.escapes);
             let now = sys_os::local_time().text();
-            let mut stamps = file_stamps.take();
-            let write = move || {
+            let work = move || {
                 let mut lines = Vec::new();
-                let stored = stored::store(&cib, &now, escapes);
-                let written = sys_cib::write((root.as_path(), stored::LIVE), &stored, None, &mut stamps, &mut lines);
-                (written, stamps, lines)
+                let is_written = write(&root, &stored::store(&cib, &now, escapes), &mut stamps, &mut lines);
+                (is_written, stamps, lines)
             };
-            let Ok((written, stamps, lines)) = spawn_blocking(write).await else { continue };
-            file_stamps = stamps;
-            self.logger.log_all(&lines);
-            if let Err(failed) = written
-                && self.enabled.replace(false)
-            {
-                let text = format!("Disabling CIB disk writes after failure: exited {}", exit_code(failed));
-                self.logger.log(Level::Error, "cib_diskwrite_complete", &text);
-            }
+            self.is_writing.set(true);
+            let (is_written, new_stamps, lines) = spawn_blocking(work).await.unwrap_or_default();
+            stamps = new_stamps;
+            self.is_writing.set(false);
+
+            report(is_written, lines);
+            self.has_written.notify_one();
         }
     }
 }
 
-/// Returns the exit code of the reference's writer.
-fn exit_code(failed: Failed) -> u8 {
-    match failed {
-        Failed::Modified => 104,
-        Failed::Backup | Failed::Save => 73,
+/// Writes a CIB, and returns whether that has succeeded. Moves a damaged or edited `cib.xml` aside, as the next start would.
+fn write(root: &Path, cib: &stored::Stored, stamps: &mut Option<FileStamps>, lines: &mut Vec<LogLine>) -> bool {
+    let mut written = sys_cib::write((root, stored::LIVE), cib, None, stamps, lines);
+    if written == Err(Failed::Modified) && files::is_damaged(root) && files::archive(root, lines) {
+        written = sys_cib::write((root, stored::LIVE), cib, None, stamps, lines);
     }
+    written.is_ok()
 }
 
 #[cfg(test)]
@@ -128,17 +126,18 @@ mod tests {
         let begun = Rc::new(Notify::new());
         let signal = begun.clone();
         let test = async {
-            disk.start(move || {
+            let newest = move || {
                 signal.notify_one();
                 Cib::new(Document::new("cib")).unwrap()
-            });
+            };
+            disk.start(newest, |is_written, _| assert!(is_written));
             let start = Instant::now();
             for _ in 0..3 {
                 disk.request_write("test");
                 begun.notified().await;
             }
             assert_eq!(Instant::now(), start);
-            disk.finish().await;
+            disk.flush().await;
         };
         tokio::task::LocalSet::new().run_until(test).await;
         assert!(directory.path().join(stored::LIVE).exists());

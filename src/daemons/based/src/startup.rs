@@ -7,7 +7,7 @@ use crate::files;
 use crate::schemas::ThisHost;
 use core_cib::stored::{self, LoadError};
 use core_cib::{CibError, Schemas};
-use core_cib_manager::startup::{Folder, Selected, select_cib};
+use core_cib_manager::startup::{Folder, select_cib};
 use core_cib_manager::{Manager, Setup};
 use core_messages::cib::{self, socket};
 use core_peers::Kind;
@@ -47,7 +47,7 @@ pub(crate) fn start(options: Options, environment: &Environment, logger: Rc<Logg
         true => None,
         false => select_cib(&mut files, !options.stand_alone, host.latest(), release).ok(),
     };
-    let Some(Selected { cib, can_write }) = selected else {
+    let Some(cib) = selected else {
         logger.log(Level::Critical, "cib_init", "Cannot start CIB... terminating");
         return Err(exit::NO_INPUT);
     };
@@ -75,7 +75,7 @@ pub(crate) fn start(options: Options, environment: &Environment, logger: Rc<Logg
     let name = cluster.as_ref().map_or_else(|| HOST.to_owned(), Cluster::own_name);
     let setup = Setup { host: name.into(), alone: options.stand_alone, user, release };
     let manager = Manager::new(cib, broken, setup, &sys_cib::now().for_release(sys_pacemaker_daemon::release()));
-    let disk = Disk::new(root, Escapes::of_release(release), options.writes && can_write, logger.clone());
+    let disk = Disk::new(root, Escapes::of_release(release), options.writes, logger.clone());
     Ok(Daemon::new(manager, host, cluster, logger, disk, environment.clone()))
 }
 
@@ -123,9 +123,7 @@ impl Folder for Files<'_> {
     }
 
     fn archive(&mut self) -> bool {
-        let files = [stored::LIVE, stored::DIGEST].map(|name| self.path.join(name));
-        let mut existing = files.iter().filter(|path| path.exists());
-        self.log_lines_of(|lines| existing.all(|path| files::archive(path, lines).is_ok()))
+        self.log_lines_of(|lines| files::archive(self.path, lines))
     }
 
     fn log(&mut self, level: Level, function: &'static str, text: String) {

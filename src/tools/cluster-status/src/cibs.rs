@@ -55,6 +55,12 @@ pub(crate) async fn query() -> Result<Document, String> {
     timeout(ANSWER_TIMEOUT, ask).await.unwrap_or_else(|_| Err(HANGING.to_owned()))
 }
 
+/// Returns why the CIB manager's last write has failed. Whether it answers at all is for [`query`] to find out.
+pub(crate) async fn write_failure() -> Option<String> {
+    let ask = async { Cib::connect(NAME, BUFFER).await?.write_failure().await.ok()? };
+    timeout(ANSWER_TIMEOUT, ask).await.ok()?
+}
+
 /// Reads an XML file. The error is a text for users.
 pub(crate) fn read(path: &Path) -> Result<Document, String> {
     let mut document = sys_cib::read_plain(path).map_err(|error| format!("{}: {error}", path.display()))?;

@@ -166,6 +166,15 @@ impl Report {
         Report { verdict: self.present.clone().with_risks(risks), ..self }
     }
 
+    /// Adds why the CIB manager cannot write the CIB, if there is a reason.
+    pub(crate) fn with_write_failure(mut self, reason: Option<&str>) -> Report {
+        if let Some(reason) = reason {
+            self.present.add_write_failure(reason);
+            self.verdict.add_write_failure(reason);
+        }
+        self
+    }
+
     /// Creates a report from a CIB in the newest schema.
     pub(crate) fn of(
         cib: Document,

@@ -22,7 +22,7 @@ use core_diagnosis::{
     journal::{Moment, Observation, Recorder, Sign, read_agent_runs},
 };
 use core_messages::{
-    cib::{CallOptions, Command, Notification, Operation},
+    cib::Notification,
     fencer::{HistoryEntry, State},
 };
 use core_xml::Document;
@@ -118,6 +118,8 @@ struct Known {
     problem: Option<&'static str>,
     /// The version of the last CIB.
     version: String,
+    /// Why the CIB manager's last write has failed.
+    unsaved: Option<String>,
     fencing: Vec<HistoryEntry>,
     agent_runs: Vec<Observation>,
     corosync: Option<Corosync>,
@@ -147,7 +149,7 @@ pub(crate) struct Watcher {
 
 /// Returns a report of the cluster as it is now. `journal` is the directory of the service's journal.
 pub(crate) async fn report_once(upgrader: &Upgrader, journal: &Path) -> Report {
-    let (cib, corosync) = tokio::join!(cibs::query(), corosync::read());
+    let (cib, unsaved, corosync) = tokio::join!(cibs::query(), cibs::write_failure(), corosync::read());
     let cib = match cib {
         Ok(cib) => upgrader.upgrade(cib),
         Err(problem) => return Report::of_problem(&problem, corosync),
@@ -163,7 +165,9 @@ pub(crate) async fn report_once(upgrader: &Upgrader, journal: &Path) -> Report {
         runs = recorded_runs(&journal::StoredJournal::read(journal).journal);
         runs.extend(logged_runs(&found.fencing, &cib, &corosync::local_name(corosync.as_ref())));
     }
-    Report::of(cib, sys_cib::now(), found.fencing, &runs, corosync).with_risks(risks.as_ref())
+    Report::of(cib, sys_cib::now(), found.fencing, &runs, corosync)
+        .with_write_failure(unsaved.as_deref())
+        .with_risks(risks.as_ref())
 }
 
 impl Watcher {
@@ -291,20 +295,16 @@ impl Watcher {
     /// Follows the CIB until the connection fails. Requests all of it at first, after a missed change, and after the manager
     /// has hung. Returns the problem.
     async fn follow_connection(&self, cib: &Cib) -> &'static str {
-        // only the outermost element
-        let probe = Command {
-            operation: Operation::Query.name().to_owned(),
-            options: CallOptions::SCOPE_LOCAL | CallOptions::NO_CHILDREN,
-            ..Command::default()
-        };
         let read = async {
             while let Ok(whole) = self.watch_answer(cib.query_all()).await {
                 self.replace_cib(whole);
                 while timeout(POLL_INTERVAL, self.lost.notified()).await.is_err() {
-                    if self.watch_answer(cib.call(probe.clone())).await.is_err()
-                        || self.known.borrow().problem.is_some()
-                    {
+                    let Ok(unsaved) = self.watch_answer(cib.write_failure()).await else { break };
+                    if self.known.borrow().problem.is_some() {
                         break;
+                    }
+                    if unsaved != self.known.borrow().unsaved {
+                        self.update(|known| known.unsaved = unsaved);
                     }
                     // the answer shows that nothing was missed
                     self.record(Recorder::tick);
@@ -446,9 +446,10 @@ impl Watcher {
         while changes.changed().await.is_ok() {
             let (begin, used) = (Instant::now(), thread_time());
             let report = {
-                let Known { problem, fencing, agent_runs, corosync, .. } = &*self.known.borrow();
+                let Known { problem, unsaved, fencing, agent_runs, corosync, .. } = &*self.known.borrow();
                 match (self.upgraded_cib(), problem) {
-                    (Some(cib), _) => Report::of(cib, sys_cib::now(), fencing.clone(), agent_runs, corosync.clone()),
+                    (Some(cib), _) => Report::of(cib, sys_cib::now(), fencing.clone(), agent_runs, corosync.clone())
+                        .with_write_failure(unsaved.as_deref()),
                     (None, problem) => Report::of_problem(problem.unwrap_or("The CIB is being read"), corosync.clone()),
                 }
             };

@@ -14,6 +14,8 @@ tools() {
   run cibadmin -M -o resources -X '<primitive id="a" description="x"/>'
   run cibadmin -M -o resources -X '<primitive id="zz" description="x"/>'
   run cibadmin -M -c -o resources -X '<primitive id="zz" class="ocf" provider="pacemaker" type="Dummy"/>'
+  # only Systole's manager has raised the epoch for that addition
+  run cibadmin -M -X '<cib epoch="20"/>'
   run cibadmin -C -o resources -X '<bogus id="q"/>'
   run cibadmin -M -A '//primitive[@id="a"]' -X '<primitive id="a" description="y"/>'
   run cibadmin -D -A '//primitive[@id="zz"]'

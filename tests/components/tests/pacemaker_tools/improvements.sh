@@ -120,7 +120,7 @@ clearing() (
   for command in '-r mail -U' '-r g -U' '-r g -M -N n1'; do
     crm_resource -Qr mail -B -N n1
     sed -i 's/rsc="mail"/rsc="g"/' $CIB_file
-    crm_resource -Q $command
+    exits 0 crm_resource -Q $command
     holds "! pins | grep cli-ban # $command"
   done
   for command in '-U' '-M -N n2'; do
@@ -134,7 +134,7 @@ clearing() (
   for commands in '-r db -M --promoted:db' '-r db -B:c' '-r c -B:db'; do
     crm_resource -Q ${commands%:*} -N n2
     holds 'pins | grep n2'
-    crm_resource -QU -r ${commands#*:}
+    exits 0 crm_resource -QU -r ${commands#*:}
     holds "! pins | grep n2 # $commands"
   done
   holds 'pins | grep cli-prefer-g'

@@ -1,7 +1,7 @@
 //! Selects a request's access rules, and refuses what only Systole refuses before other nodes learn of it.
 
-use super::{Manager, System, context::RequestContext};
-use core_cib::{Access, CibError, Failure, Options};
+use super::{Caller, Manager, System, context::RequestContext};
+use core_cib::{Access, CallOptions, CibError, Failure, Options};
 
 impl Manager {
     /// Returns whether the CIB enables access rules.
@@ -28,8 +28,19 @@ impl Manager {
         needed.then(|| Access::of(self.cib.document(), user, &|group| system.host.is_in_group(user, group)))
     }
 
+    /// Returns whether the sender may use privileged operations. Peers always may, because their messages do not name
+    /// the client's endpoint.
+    pub(super) fn is_privileged(&self, from: Option<Caller>) -> bool {
+        from.is_none_or(|caller| self.clients.get(&caller.client).is_some_and(|client| client.identity.writer))
+    }
+
     /// Checks a local client's request before it is forwarded. Afterwards, upstream's nodes would perform it despite a refusal.
-    pub(super) fn admit(&mut self, context: &RequestContext<'_>) -> Result<(), Failure> {
+    pub(super) fn admit(&mut self, context: &RequestContext<'_>, from: Option<Caller>) -> Result<(), Failure> {
+        let is_dry_run = context.operation.modifies() && context.options.contains(CallOptions::DRY_RUN);
+        if context.operation.is_privileged() && !is_dry_run && !self.is_privileged(from) {
+            return Err(CibError::Denied.into());
+        }
+
         self.refresh_options(context.system);
         if self.access(context).is_some_and(|access| access.is_locked_out(self.cib.document())) {
             return Err(CibError::Denied.into());

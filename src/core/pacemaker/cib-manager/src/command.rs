@@ -10,9 +10,7 @@ use core_cib::{
 };
 use core_ipc::Flags;
 use core_types::{Level, Release};
-use core_xml::{
-    Document, Element, Escapes, Form, cib_digest, patch_versions, patched_digest, v1_changes_configuration,
-};
+use core_xml::{Document, Element, Escapes, Form, cib_digest, patch_versions, patched_digest};
 use messages::Notification;
 
 /// Interval between patches with a digest, in seconds.
@@ -22,8 +20,17 @@ const DIGEST_INTERVAL: u64 = 61;
 struct Outcome {
     result: Result<(), CibError>,
     output: Option<Output>,
-    /// Whether a later message replies to the request.
-    is_answered_later: bool,
+    timing: Timing,
+}
+
+/// When a request is answered.
+#[derive(Clone, Copy)]
+enum Timing {
+    Now,
+    /// A later message replies to it.
+    Later,
+    /// Once all nodes have raised the epoch.
+    AfterEpoch,
 }
 
 /// The data of a reply.
@@ -44,7 +51,7 @@ impl Output {
 
 impl From<Result<(), CibError>> for Outcome {
     fn from(result: Result<(), CibError>) -> Outcome {
-        Outcome { result, output: None, is_answered_later: false }
+        Outcome { result, output: None, timing: Timing::Now }
     }
 }
 
@@ -66,7 +73,7 @@ impl Manager {
             Route::Ignore => {}
             Route::Forward => {
                 let context = RequestContext::of(&request, operation, system);
-                if let Err(failure) = self.admit(&context) {
+                if let Err(failure) = self.admit(&context, from) {
                     self.log_failure(&failure);
                     let outcome = self.refusal_outcome(failure, None);
                     self.send_reply(&context, &outcome, ReplyTargets { client: true, peer: false }, from);
@@ -122,12 +129,6 @@ impl Manager {
         }
     }
 
-    /// Returns whether the sender may use privileged operations. Peers always may, because their messages do not name
-    /// the client's endpoint.
-    fn is_privileged(&self, from: Option<Caller>) -> bool {
-        from.is_none_or(|caller| self.clients.get(&caller.client).is_some_and(|client| client.identity.writer))
-    }
-
     /// Refuses an update in the legacy format, which contains only a result. Requests the whole CIB instead.
     fn refuse_legacy(&mut self, context: &RequestContext<'_>) {
         let text = format!("Detected legacy {} global update from {}", context.operation.name(), context.origin);
@@ -158,13 +159,29 @@ impl Manager {
             self.log_completion(context, outcome.result);
             outcome
         };
-        if outcome.is_answered_later {
-            return;
+        match outcome.timing {
+            Timing::Now => self.conclude(context, &outcome, targets, from),
+            Timing::Later => {}
+            Timing::AfterEpoch => self.request_epoch(context, targets),
         }
-        let closed = if from.is_none() && targets.client { self.close_call(request) } else { None };
-        self.send_reply(context, &outcome, targets, from.or(closed));
+        if let Some(change) = self.take_unanswered(context) {
+            let context = RequestContext::of(&change.request, change.operation, system);
+            self.conclude(&context, &Ok(()).into(), change.targets, None);
+        }
+    }
+
+    /// Replies to a request, and then to the queries that have waited for it.
+    fn conclude(
+        &mut self,
+        context: &RequestContext<'_>,
+        outcome: &Outcome,
+        targets: ReplyTargets,
+        from: Option<Caller>,
+    ) {
+        let closed = if from.is_none() && targets.client { self.close_call(context.request) } else { None };
+        self.send_reply(context, outcome, targets, from.or(closed));
         if let Some(caller) = closed {
-            self.answer_queries(caller.client, system);
+            self.answer_queries(caller.client, context.system);
         }
     }
 
@@ -194,7 +211,7 @@ impl Manager {
                 let text = format!("Upgrade request from {origin} verified");
                 self.log(Level::Notice, "cib_process_upgrade_server", text);
                 self.send_to_peers(None, messages::upgrade(context.request, origin, Ok(&schema)));
-                return Outcome { is_answered_later: true, ..Ok(()).into() };
+                return Outcome { timing: Timing::Later, ..Ok(()).into() };
             }
             Ok(_) => CibError::SchemaUnchanged,
             Err(error) => error,
@@ -324,20 +341,17 @@ impl Manager {
             (Err(_), None) => {}
         }
         match result {
-            Ok(mut change) => {
-                if has_version && let Some(diff) = change.patch.as_ref().filter(|diff| is_format_1(diff)) {
-                    change.configuration = v1_changes_configuration(diff);
-                }
-                let data = request.data;
+            Ok(change) => {
+                let timing = if change.lacks_epoch && !has_version { Timing::AfterEpoch } else { Timing::Now };
                 if is_whole {
                     self.finish_resync(context.request, &before);
                 }
                 self.schedule_digest_check(context.system.now);
-                self.publish_change(context, change, replaced, data, &earlier);
+                self.publish_change(context, change, replaced, request.data, &earlier);
                 if transacted.is_some() {
                     self.send_cib_to_old_peers(context);
                 }
-                Ok(()).into()
+                Outcome { timing, ..Ok(()).into() }
             }
             Err(mut failure) => {
                 if failure.error == CibError::DiffResync {
@@ -420,12 +434,11 @@ impl Manager {
                 self.log(Level::Info, "cib_perform_op", line);
             }
         }
-        let is_written =
-            change.configuration || replaced.is_some() || context.operation == Operation::CommitTransaction;
-        if is_written && !context.is_in_place() {
+        let is_replaced = replaced.is_some() || context.operation == Operation::CommitTransaction;
+        if change.is_stored || is_replaced && !context.is_in_place() {
             self.actions.push(super::Action::Write(context.operation.name()));
         }
-        if change.configuration || replaced.is_some() {
+        if change.is_stored || replaced.is_some() {
             self.options = Options::of(self.cib.document(), &context.system.local_time);
         }
         let Some(diff) = patch else { return };
@@ -480,6 +493,9 @@ impl Manager {
         let rc = outcome.result.map_or_else(CibError::rc, |()| 0);
         let mut reply =
             messages::Reply { request: context.request, options: context.effective_options(), rc, output }.document();
+        if let Some(reason) = self.write_failure().filter(|_| targets.client) {
+            reply.set_attribute(reply.root(), messages::UNSAVED, reason);
+        }
         if targets.client {
             self.answer_client(&reply, context.options, caller);
         }
@@ -554,11 +570,6 @@ impl Manager {
         let field = |name| cib.attribute(cib.root(), name).unwrap_or("(null)");
         format!("{}.{}.{}", field("admin_epoch"), field("epoch"), field("num_updates"))
     }
-}
-
-/// Returns whether a patchset has the attribute `format="1"`, which marks the legacy format.
-fn is_format_1(diff: &Document) -> bool {
-    diff.attribute(diff.root(), "format") == Some("1")
 }
 
 /// Adds the CIB's digest to its patch if the time `due` is reached, and then sets `due` to [`DIGEST_INTERVAL`] from

@@ -13,11 +13,13 @@ mod access;
 mod calls;
 mod command;
 mod context;
+mod epoch;
 pub mod login;
 mod peers;
 pub mod remote;
 mod reply;
 mod route;
+mod saving;
 mod sender;
 pub mod startup;
 mod transaction;
@@ -116,7 +118,8 @@ pub enum Action {
     Send(Option<String>, String),
     /// Leave the cluster and end.
     Exit(Exit),
-    /// Write the CIB to disk because of this operation. Several writes may be combined.
+    /// Write the CIB to disk because of this operation. Several writes may be combined. Pass each result to
+    /// [`Manager::handle_write_result`].
     Write(&'static str),
     /// Log a line.
     Log(LogLine),
@@ -171,9 +174,10 @@ struct Caller {
 /// The calls, in order:
 /// 1. [`Manager::new`] with the stored CIB.
 /// 2. One event: [`Manager::connect`], [`Manager::receive`], [`Manager::receive_remote`], [`Manager::disconnect`],
-///    [`Manager::receive_from_peer`], or [`Manager::tick`] at [`Manager::deadline`].
+///    [`Manager::receive_from_peer`], [`Manager::handle_write_result`], or [`Manager::tick`] at [`Manager::deadline`].
 /// 3. [`Manager::take_actions`]. Carry them out in order, and continue with 2.
 /// 4. At the end [`Manager::shut_down`], and further events until [`Action::Exit`].
+/// 5. When all writes have their results, [`Manager::retry_write`].
 ///
 /// # Example
 /// A client adds a node. The manager replies, and requests a write to disk.
@@ -217,6 +221,10 @@ pub struct Manager {
     peers: peers::Peers,
     /// Messages that a manager without a cluster sent to itself.
     own_messages: VecDeque<Document>,
+    /// Changes that wait for this node's requests for an epoch, one for each that is in transit.
+    unanswered: VecDeque<epoch::Unanswered>,
+    /// `None` unless the last write has failed.
+    unsaved: Option<saving::Unsaved>,
     options: Options,
     /// Time in seconds from which the next patch carries a digest. Peers compare it with their CIB.
     digest_due: u64,
@@ -243,6 +251,8 @@ impl Manager {
             by_uuid: BTreeMap::new(),
             peers: peers::Peers::default(),
             own_messages: VecDeque::new(),
+            unanswered: VecDeque::new(),
+            unsaved: None,
             options,
             digest_due: 0,
             events: 0,

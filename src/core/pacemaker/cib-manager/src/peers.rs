@@ -1,6 +1,6 @@
 //! Peers: messages to them, comparison of CIBs, and the shutdown (`based_messages.c`).
 
-use super::{Action, Exit, Manager, Now, System, messages};
+use super::{Action, Exit, Manager, Now, System, messages, saving::Unsaved};
 use core_cib::{CibError, Operation};
 use core_cib_model::{
     status::{Join, NodeState},
@@ -175,10 +175,12 @@ impl Manager {
     #[must_use]
     pub fn deadline(&self) -> Option<u64> {
         let calls = self.clients.values().filter_map(|client| client.calls.deadline());
-        [self.peers.digests_due, self.peers.shutdown_deadline].into_iter().flatten().chain(calls).min()
+        let retry = self.unsaved.as_ref().and_then(Unsaved::deadline);
+        [self.peers.digests_due, self.peers.shutdown_deadline, retry].into_iter().flatten().chain(calls).min()
     }
 
-    /// Handles the timers that are due: waiting queries, the primary's request for digests, and the shutdown timeout.
+    /// Handles the timers that are due: waiting queries, the primary's request for digests, another attempt to write, and
+    /// the shutdown timeout.
     pub fn tick(&mut self, system: System<'_>) {
         self.answer_due_queries(system);
         let is_due = |due: Option<u64>| due.is_some_and(|due| due <= system.now.monotonic.as_secs());
@@ -187,6 +189,9 @@ impl Manager {
             if self.primary && !self.setup.alone {
                 self.ping();
             }
+        }
+        if is_due(self.unsaved.as_ref().and_then(Unsaved::deadline)) {
+            self.retry_write();
         }
         if is_due(self.peers.shutdown_deadline) {
             self.log(Level::Notice, "cib_force_exit", "Forcing exit!".to_owned());

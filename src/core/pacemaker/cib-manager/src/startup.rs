@@ -29,15 +29,6 @@ pub trait Folder {
     fn log(&mut self, level: Level, function: &'static str, text: String);
 }
 
-/// The CIB that a node starts with.
-#[derive(Debug)]
-pub struct Selected {
-    /// The CIB.
-    pub cib: Cib,
-    /// Whether new CIBs may be written. False if they would overwrite an unusable file that was not archived.
-    pub can_write: bool,
-}
-
 /// Selects the CIB that a node starts with. An empty CIB gets the schema name `latest`.
 ///
 /// # Errors
@@ -47,8 +38,8 @@ pub fn select_cib(
     discard_status: bool,
     latest: &str,
     release: Release,
-) -> Result<Selected, CibError> {
-    let mut search = Search { folder, can_write: true };
+) -> Result<Cib, CibError> {
+    let mut search = Search { folder };
     let found = search.read(Source::Live).or_else(|| search.read_newest_backup());
     let mut document = found.unwrap_or_else(|| {
         search.report(Finding::NothingUsable);
@@ -57,8 +48,7 @@ pub fn select_cib(
     if prepare_for_start(&mut document, discard_status) {
         search.report(Finding::NoAdminEpoch);
     }
-    let cib = Cib::new(document).inspect_err(|_| search.report(Finding::NoCib))?;
-    Ok(Selected { cib, can_write: search.can_write })
+    Cib::new(document).inspect_err(|_| search.report(Finding::NoCib))
 }
 
 /// A file that may have the CIB.
@@ -80,8 +70,6 @@ impl<'a> Source<'a> {
 /// The search for a usable file.
 struct Search<'a, F> {
     folder: &'a mut F,
-    /// False once an unusable `cib.xml` has to stay where it is.
-    can_write: bool,
 }
 
 impl<F: Folder> Search<'_, F> {
@@ -101,11 +89,10 @@ impl<F: Folder> Search<'_, F> {
         None
     }
 
-    /// Keeps an unusable `cib.xml` from being overwritten: archives it, or else forbids writes.
+    /// Archives an unusable `cib.xml`. If that fails, each write tries it again, and none replaces the file.
     fn protect_live_file(&mut self, reason: LoadError) {
         self.report(Finding::Unusable(Source::Live));
-        self.can_write = self.folder.archive();
-        if !self.can_write {
+        if !self.folder.archive() {
             self.report(Finding::NotArchived(reason));
         }
     }
@@ -154,7 +141,7 @@ impl Finding<'_> {
                 (Level::Warning, format!("Skipping {}, which is not usable", path(source.name())))
             }
             Finding::NotArchived(reason) => {
-                (Level::Error, format!("The CIB will not be saved: {} {reason}", path(LIVE)))
+                (Level::Error, format!("The CIB cannot be saved yet: {} {reason}", path(LIVE)))
             }
             Finding::NoLiveFile => (Level::Warning, format!("Looking for a backup of the CIB in {}", folder.display())),
             Finding::UsableBackup(name) => (Level::Notice, format!("Starting from the backup {}", path(name))),
@@ -255,8 +242,8 @@ mod tests {
         format!("<cib admin_epoch=\"0\" epoch=\"{epoch}\" num_updates=\"0\"/>")
     }
 
-    fn epoch(selected: &Selected) -> Option<&str> {
-        let document = selected.cib.document();
+    fn epoch(selected: &Cib) -> Option<&str> {
+        let document = selected.document();
         document.attribute(document.root(), "epoch")
     }
 
@@ -266,7 +253,7 @@ mod tests {
         let mut folder = Files { files, ..Files::default() };
         let selected = select_cib(&mut folder, true, "none", Release::OLDEST).unwrap();
         assert_eq!(epoch(&selected), Some("5"));
-        assert!(selected.can_write && !folder.archived);
+        assert!(!folder.archived);
     }
 
     #[test]
@@ -282,7 +269,7 @@ mod tests {
         let mut folder = Files { files, ..Files::default() };
         let selected = select_cib(&mut folder, true, "none", Release::OLDEST).unwrap();
         assert_eq!(epoch(&selected), Some("2"));
-        assert!(selected.can_write && folder.archived);
+        assert!(folder.archived);
         assert!(folder.log.iter().any(|text| text == "Skipping /cib/cib-2.raw, which is not usable"));
     }
 
@@ -297,12 +284,11 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_written_over_an_unusable_file_that_was_not_archived() {
+    fn an_unusable_file_that_was_not_archived_is_reported() {
         let files = vec![(LIVE, "modified".to_owned())];
         let mut folder = Files { files, is_read_only: true, ..Files::default() };
-        let selected = select_cib(&mut folder, true, "none", Release::OLDEST).unwrap();
-        assert!(!selected.can_write);
-        let text = "The CIB will not be saved: /cib/cib.xml does not match its digest";
+        select_cib(&mut folder, true, "none", Release::OLDEST).unwrap();
+        let text = "The CIB cannot be saved yet: /cib/cib.xml does not match its digest";
         assert!(folder.log.iter().any(|line| line == text), "{:?}", folder.log);
     }
 
@@ -326,9 +312,8 @@ mod tests {
     #[test]
     fn without_files_the_cib_is_empty() {
         let selected = select_cib(&mut Files::default(), true, "pacemaker-3.9", Release::OLDEST).unwrap();
-        let document = selected.cib.document();
+        let document = selected.document();
         assert_eq!(document.attribute(document.root(), "validate-with"), Some("pacemaker-3.9"));
-        assert!(selected.can_write);
         let mut folder = Files { files: vec![(LIVE, "<a/>".to_owned())], ..Files::default() };
         assert_eq!(select_cib(&mut folder, true, "none", Release::OLDEST).map(|_| ()), Err(CibError::Invalid));
     }

@@ -62,8 +62,11 @@ impl Manager {
         let feature_set = cib.attribute(cib.root(), "crm_feature_set").unwrap_or_default();
         let is_old = compare_versions(feature_set, FIRST_FEATURE_SET) == Ordering::Less;
         if is_old && !self.setup.alone && self.setup.host == context.origin {
+            // the client must not take the result of this replacement for that of its transaction
+            let mut request = messages::without_data(context.request);
+            request.remove_attribute(request.root(), messages::CLIENT_ID);
             // cannot fail: there is an origin and a cluster
-            let _ignored = self.send_cib(context.request, true);
+            let _ignored = self.send_cib(&request, true);
         }
     }
 }

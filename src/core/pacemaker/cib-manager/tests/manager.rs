@@ -263,8 +263,15 @@ fn failed_requests_return_the_reason_and_change_nothing() {
 }
 
 #[test]
-fn readers_are_refused_operations_that_are_not_forwarded() {
+fn readers_are_refused_privileged_operations() {
     let mut table = Table::new();
+    let before = table.request(ONE, "cib_query", "", "");
+    for operation in ["cib_create", "cib_modify", "cib_replace", "cib_delete", "cib_bump", "cib_erase", "cib_upgrade"] {
+        let reply = table.request(READER, operation, "cib_section='resources'", PRIMITIVE);
+        assert!(reply.contains("cib_rc=\"-13\""), "{reply}");
+    }
+    assert_eq!(table.request(ONE, "cib_query", "", ""), before);
+
     for operation in ["cib_master", "cib_slave", "cib_ismaster", "cib_sync"] {
         assert!(table.request(READER, operation, "", "").contains("cib_rc=\"-13\""), "{operation}");
     }
@@ -563,4 +570,12 @@ fn daemons_get_the_patchset_without_the_copy_of_the_request() {
     let copy = format!("<cib_update>{PRIMITIVE}</cib_update>");
     assert!(tool.contains(&copy), "{tool}");
     assert_eq!(daemon, tool.replace(&copy, ""));
+}
+
+#[test]
+fn an_option_that_a_modification_creates_applies_at_once() {
+    let mut table = Table::new();
+    let option = "<cluster_property_set id='s'><nvpair id='o' name='enable-acl' value='true'/></cluster_property_set>";
+    table.request_text(ONE, &command("cib_modify", 4096 | 8, "cib_section='crm_config'", option));
+    assert!(table.request(OTHER, "cib_query", "", "").contains("cib_rc=\"-13\""));
 }

@@ -4,7 +4,7 @@ use crate::{
     Access, CallOptions, Cib, CibError, Operation,
     difference::needs_old_patchset,
     merge::{Data, Increments, Merger, delete_targets, find_target},
-    section,
+    section, stored,
 };
 use core_cib_model::values::evaluate_increment;
 use core_types::{Change as Since, Release};
@@ -60,6 +60,11 @@ pub struct Change {
     pub patch: Option<Document>,
     /// Whether `/cib/configuration` changed.
     pub configuration: bool,
+    /// Whether anything changed that a restart must keep.
+    pub is_stored: bool,
+    /// Whether a setting changed although the epochs stayed. Upstream does not count attributes of the root, new elements without
+    /// attributes, and before 3.0 what `CAN_CREATE` adds.
+    pub lacks_epoch: bool,
 }
 
 /// The result of a failed request.
@@ -263,7 +268,14 @@ impl Cib {
             let rejected = Some(Box::new(self.document.extract(root)));
             return Err(Failure { rejected, patch: patch.map(Box::new), ..CibError::Schema.into() });
         }
-        Ok(Change { patch, configuration })
+        let has_new_setting = configuration || stored::has_uncounted_change(&self.document, before);
+        let has_new_epoch = stored::has_new_epoch(&self.document, before);
+        Ok(Change {
+            patch,
+            configuration,
+            is_stored: has_new_setting || has_new_epoch,
+            lacks_epoch: has_new_setting && !has_new_epoch,
+        })
     }
 
     /// Returns the patchset of the change. It has format 1 if the CIB's feature set was older than 3.0.9. Changes in place always

@@ -4,7 +4,8 @@
 //! digest of `cib.xml`. Earlier versions are kept as `cib-N.raw`, and `cib.last` holds the next N.
 
 use crate::Cib;
-use core_xml::{Document, Escapes, Form, Limits, disk_digest, is_disk_digest};
+use core_xml::{Document, Escapes, Form, Limits, Touched, disk_digest, is_disk_digest};
+use std::iter::successors;
 
 /// Name of the CIB's file.
 pub const LIVE: &str = "cib.xml";
@@ -14,6 +15,8 @@ pub const DIGEST: &str = "cib.xml.sig";
 pub const LAST: &str = "cib.last";
 /// Maximum number of backups.
 const BACKUPS: u32 = 100;
+/// The attributes of the root that administrators set. The daemons set the others again after each start.
+const ROOT_SETTINGS: [&str; 3] = ["validate-with", "remote-tls-port", "remote-clear-port"];
 
 /// A CIB as written to disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,6 +73,25 @@ pub fn store(cib: &Cib, now: &str, escapes: Escapes) -> Stored {
         digest: disk_digest(&document, root, escapes),
         version: format!("{}.{}.0", part("admin_epoch"), part("epoch")),
     }
+}
+
+/// Returns whether tracked changes include one to the stored part of a CIB that upstream does not count as such. `before` has
+/// the root's old attributes.
+pub(crate) fn has_uncounted_change(cib: &Document, before: &Document) -> bool {
+    let status = cib.child(cib.root(), Some("status"));
+    let is_stored = |node| successors(Some(node), |node| cib.parent(*node)).all(|node| Some(node) != status);
+    differ(cib, before, &ROOT_SETTINGS)
+        || cib.touched().into_iter().any(|touched| matches!(touched, Touched::Created(node) if is_stored(node)))
+}
+
+/// Returns whether a CIB has another epoch or admin epoch than the root `before`.
+pub(crate) fn has_new_epoch(cib: &Document, before: &Document) -> bool {
+    differ(cib, before, &["admin_epoch", "epoch"])
+}
+
+/// Returns whether two roots differ in one of these attributes.
+fn differ(one: &Document, other: &Document, names: &[&str]) -> bool {
+    names.iter().any(|name| one.attribute(one.root(), name) != other.attribute(other.root(), name))
 }
 
 /// Reads a file's content and compares it with its digest.

@@ -7,7 +7,7 @@ use std::{
     fs::{self, OpenOptions},
     io::{self, Write},
     os::unix::fs::{MetadataExt, OpenOptionsExt, chown, fchown},
-    path::Path,
+    path::{Path, PathBuf},
 };
 
 /// The owner of written files.
@@ -85,16 +85,32 @@ pub fn write(
     let path = directory.join(name);
     let known = seen.take();
     verify_old(&path, known, lines)?;
-    back_up(directory, &path, owner, lines).map_err(|(what, error)| {
-        lines.push(LogLine::new(Level::Error, "cib_file_backup", format!("{what}: {}", os_error(&error))));
-        Failed::Backup
-    })?;
-    save(directory, &path, stored, owner, lines).map_err(|(what, error)| {
-        lines.push(LogLine::new(Level::Error, FUNCTION, format!("{what}: {}", os_error(&error))));
+
+    // The new files come first: repeated attempts on a full disk must not replace all backups by copies of one.
+    let [new, new_digest] = write_pair(directory, stored, owner).map_err(|error| {
+        lines.push(error_line(FUNCTION, &error));
         Failed::Save
     })?;
+    let replaced = back_up(directory, &path, owner, lines)
+        .map_err(|error| (Failed::Backup, error_line("cib_file_backup", &error)))
+        .and_then(|()| {
+            let text = format!("Wrote version {} of the CIB to disk (digest: {})", stored.version, stored.digest);
+            lines.push(LogLine::new(Level::Info, FUNCTION, text));
+            activate(directory, &path, [&new, &new_digest], lines)
+                .map_err(|error| (Failed::Save, error_line(FUNCTION, &error)))
+        });
+    if let Err((failed, line)) = replaced {
+        let _ignored = (fs::remove_file(&new), fs::remove_file(&new_digest)); // either may be renamed already
+        lines.push(line);
+        return Err(failed);
+    }
     *seen = FileStamps::of(&path);
     Ok(())
+}
+
+/// Returns the log line for a step that has failed.
+fn error_line(function: &'static str, (step, reason): &(String, io::Error)) -> LogLine {
+    LogLine::new(Level::Error, function, format!("{step}: {}", os_error(reason)))
 }
 
 /// Fails if the CIB on disk can't be read or does not match its digest. A missing file passes. Files that still have
@@ -114,32 +130,33 @@ fn verify_old(path: &Path, known: Option<FileStamps>, lines: &mut Vec<LogLine>) 
     }
 }
 
-/// Replaces a CIB and its digest. The error has the step that failed and the reason.
-fn save(
-    directory: &Path,
-    path: &Path,
-    stored: &Stored,
-    owner: Option<Owner>,
-    lines: &mut Vec<LogLine>,
-) -> Result<(), (String, io::Error)> {
+/// Writes a CIB and its digest to new files, and returns their paths. The error has the step that failed and the reason.
+fn write_pair(directory: &Path, stored: &Stored, owner: Option<Owner>) -> Result<[PathBuf; 2], (String, io::Error)> {
     let new = write_new(directory, &stored.text, owner)
         .map_err(|error| (format!("Changes couldn't be written to {}", directory.display()), error))?;
-    let text = format!("Wrote version {} of the CIB to disk (digest: {})", stored.version, stored.digest);
-    lines.push(LogLine::new(Level::Info, FUNCTION, text));
     let new_digest = write_new(directory, &stored.digest, owner).map_err(|error| {
         let _ignored = fs::remove_file(&new); // the first error is returned
         (format!("Could not write digest to {}", directory.display()), error)
     })?;
+    Ok([new, new_digest])
+}
+
+/// Replaces a CIB and its digest by new files. The error has the step that failed and the reason.
+fn activate(
+    directory: &Path,
+    path: &Path,
+    [new, new_digest]: [&Path; 2],
+    lines: &mut Vec<LogLine>,
+) -> Result<(), (String, io::Error)> {
     let text = format!("Checking {} against {}", new.display(), new_digest.display());
     lines.push(LogLine::new(Level::Info, FUNCTION, text));
-    let activated = match read_and_verify(&new, &new_digest, lines) {
-        Ok(_) => fs::rename(&new, path).and_then(|()| fs::rename(&new_digest, digest_path(path))),
+    let activated = match read_and_verify(new, new_digest, lines) {
+        Ok(_) => fs::rename(new, path).and_then(|()| fs::rename(new_digest, digest_path(path))),
         Err(error) => Err(io::Error::other(format!("verification of the new file failed: {error}"))),
     };
-    activated.map(|()| sync_directory(directory, lines)).map_err(|error| {
-        let _ignored = (fs::remove_file(&new), fs::remove_file(&new_digest)); // either may be renamed already
-        (format!("Couldn't rename {} as {}", new.display(), path.display()), error)
-    })
+    activated
+        .map(|()| sync_directory(directory, lines))
+        .map_err(|error| (format!("Couldn't rename {} as {}", new.display(), path.display()), error))
 }
 
 /// Links the CIB and its digest to the names of the next backup (`cib_file_backup()`). The error has the step that failed and
@@ -164,7 +181,7 @@ fn back_up(
         }
     }
 
-    // As upstream, go on: a failure would make the CIB manager stop writing the CIB altogether.
+    // As upstream, go on: the CIB matters more than the order of its backups.
     if let Err(error) = store_backup_number(&counter, number, owner) {
         let text = format!("Could not write {}: {}", counter.display(), os_error(&error));
         lines.push(LogLine::new(Level::Error, "pcmk__write_series_sequence", text));

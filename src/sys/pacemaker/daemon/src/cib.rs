@@ -1,6 +1,9 @@
 //! The client of the CIB manager, as the daemons' state machines need it: errors are the codes of the manager's replies.
 
-use core_messages::results::rc_to_legacy;
+use core_messages::{
+    cib::{CallOptions, Operation, UNSAVED},
+    results::rc_to_legacy,
+};
 use core_xml::Document;
 use pacemaker_client::{
     Error as ConnectionError,
@@ -35,6 +38,18 @@ impl Cib {
     /// A negative code as in the CIB manager's replies ([`CibError::rc`]).
     pub async fn query_all(&self) -> Result<Document, i32> {
         self.0.query(Section::All).await.map_err(code_of)
+    }
+
+    /// Returns why the manager's last write to disk has failed; `None` if it has not, or if the manager is upstream's. The request
+    /// is cheap enough to check that the manager answers.
+    ///
+    /// # Errors
+    /// A negative code as in the CIB manager's replies ([`CibError::rc`]).
+    pub async fn write_failure(&self) -> Result<Option<String>, i32> {
+        let root_only = Command::new(Operation::Query, CallOptions::SCOPE_LOCAL | CallOptions::NO_CHILDREN);
+        let reply = self.0.call(root_only).await.map_err(code_of)?;
+        result_of(&reply)?;
+        Ok(reply.message().attribute(reply.message().root(), UNSAVED).map(str::to_owned))
     }
 
     /// Subscribes to a kind of notification.

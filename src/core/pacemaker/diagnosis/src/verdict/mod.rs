@@ -154,6 +154,14 @@ impl Verdict {
         self
     }
 
+    /// Adds that this node's CIB manager cannot write the CIB, for this reason.
+    pub fn add_write_failure(&mut self, reason: &str) {
+        let text =
+            format!("The configuration is not saved on this node's disk, so a restart can lose changes. {reason}");
+        let advice = "Free or repair that disk before you stop Pacemaker; the CIB manager keeps trying";
+        self.add([Finding::new(Severity::Warning, "unsaved", "", text).advise(advice)]);
+    }
+
     /// Adds findings behind those that are as bad.
     pub(crate) fn add(&mut self, findings: impl IntoIterator<Item = Finding>) {
         self.findings.extend(findings);

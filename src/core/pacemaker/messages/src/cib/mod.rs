@@ -89,6 +89,8 @@ pub const DELEGATED: &str = "cib_delegated_from";
 pub const UPDATE: &str = "cib_update";
 /// Result of a request: 0 or [`CibError::rc`].
 pub const RC: &str = "cib_rc";
+/// In a reply of Systole's manager to its own client: why its last write to disk has failed.
+pub const UNSAVED: &str = "cib_unsaved";
 /// Result of a refused upgrade.
 pub const UPGRADE_RC: &str = "cib_upgrade_rc";
 /// Number of a request for digests.

@@ -218,7 +218,7 @@ fn a_damaged_cib_is_archived_and_replaced_by_the_newest_valid_backup() {
 }
 
 #[test]
-fn an_edited_file_is_not_overwritten() {
+fn an_edited_file_is_moved_aside_and_the_next_change_is_saved() {
     let Some(host) = host("the edited file", &[]) else { return };
     put(&host, "cib.xml", START);
     let daemon = start_systole(&host);
@@ -231,8 +231,8 @@ fn an_edited_file_is_not_overwritten() {
     assert!(shell(&host, "cibadmin -Q -A \"//primitive[@id='a']\"").success(), "the CIB is still served");
     let end = daemon.terminate(&host, "pacemaker-based");
     assert!(end.stderr.contains("cib.xml was manually modified while the cluster was active!"), "{}", end.stderr);
-    assert!(end.stderr.contains("Disabling CIB disk writes after failure"), "{}", end.stderr);
-    assert_eq!(read(&host, "cib.xml"), edited);
+    assert!(shell(&host, &format!("cat {CIB}/cib.auto.*")).stdout.contains(&edited));
+    assert!(read(&host, "cib.xml").contains("primitive id=\"a\""));
 }
 
 /// Connects more clients that send nothing than may do so at the same time, and then a tool.

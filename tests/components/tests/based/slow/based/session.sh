@@ -32,6 +32,8 @@ q cibadmin -Q -n
 q cibadmin -M -o resources -X "<primitive id=\"a\" type=\"Stateful\"/>"
 q cibadmin -M -X "<nvpair id=\"zz\"/>"
 q cibadmin -M -c -o crm_config -X "<cluster_property_set id=\"s\"><nvpair id=\"s1\" name=\"x\" value=\"1\"/></cluster_property_set>"
+# only Systole has raised the epoch for that addition
+q cibadmin -M -X "<cib epoch=\"20\"/>"
 q crm_attribute -t crm_config -n stonith-enabled -v false
 q crm_attribute -t crm_config -n stonith-enabled -G
 q crm_attribute -t crm_config -n stonith-enabled -D

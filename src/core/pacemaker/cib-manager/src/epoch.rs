@@ -1,0 +1,62 @@
+//! Raises the epoch after a change of the configuration that has not raised it. Upstream has no counterpart.
+//!
+//! After a restart, only the epochs decide whose CIB the cluster takes, so a node that has missed a change must have a lower one.
+//! Upstream does not count some changes (see [`core_cib::Change::lacks_epoch`]), and all nodes must derive the same version from
+//! a request. So the new epoch is a request of its own, which upstream's nodes perform, too.
+//!
+//! Each of our nodes sends it, because the client's node may be upstream's. It names the old epoch as its condition: only the
+//! first one takes effect, and none does on a joining node with another CIB.
+
+use super::{Manager, context::RequestContext, messages, route::ReplyTargets};
+use core_cib::{CallOptions, Operation};
+use core_xml::{Document, XPath};
+
+/// Root element of the request.
+const NAME: &str = "raise-epoch";
+
+/// A successful change whose reply waits for the new epoch. Otherwise its client could read the old one, and have its next
+/// replacement refused.
+#[derive(Clone, Debug)]
+pub(super) struct Unanswered {
+    /// The request, without its data.
+    pub(super) request: Document,
+    pub(super) operation: Operation,
+    pub(super) targets: ReplyTargets,
+}
+
+impl Manager {
+    /// Requests the next epoch from the nodes that have performed a change, and holds the reply back.
+    pub(super) fn request_epoch(&mut self, change: &RequestContext<'_>, targets: ReplyTargets) {
+        let cib = self.cib.document();
+        let [admin_epoch, epoch] =
+            ["admin_epoch", "epoch"].map(|name| XPath::literal(cib.attribute(cib.root(), name).unwrap_or_default()));
+        let next = cib.integer(cib.root(), "epoch").unwrap_or(0).saturating_add(1);
+        let options = CallOptions::XPATH | CallOptions::QUORUM_OVERRIDE | CallOptions::DISCARD_REPLY;
+        let host = change.request.attribute(change.request.root(), messages::HOST).filter(|host| !host.is_empty());
+
+        let mut message = messages::to_peers(NAME, Operation::Modify);
+        let root = message.root();
+        message.set_attribute(root, messages::SECTION, &format!("/cib[@admin_epoch={admin_epoch}][@epoch={epoch}]"));
+        message.set_attribute(root, messages::CALL_OPTIONS, &options.bits().to_string());
+        message.set_attribute(root, messages::CALL_ID, change.call);
+        if let Some(host) = host {
+            message.set_attribute(root, messages::HOST, host);
+        }
+        let data = message.append_element(root, messages::CALL_DATA);
+        message.append_element_with(data, "cib", [("epoch", next.to_string().as_str())]);
+        self.send_to_peers(host, message);
+
+        let request = messages::without_data(change.request);
+        self.unanswered.push_back(Unanswered { request, operation: change.operation, targets });
+    }
+
+    /// Returns the change that has waited for this message, if it is this node's request for an epoch. These come back in order.
+    pub(super) fn take_unanswered(&mut self, message: &RequestContext<'_>) -> Option<Unanswered> {
+        let root = message.request.root();
+        let is_from_client = message.request.attribute(root, messages::CLIENT_ID).is_some();
+        if is_from_client || !message.request.is_named(root, NAME) || self.setup.host != message.origin {
+            return None;
+        }
+        self.unanswered.pop_front()
+    }
+}
