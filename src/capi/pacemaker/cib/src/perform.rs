@@ -222,7 +222,7 @@ unsafe extern "C-unwind" fn cib_perform_op(
     // SAFETY: the caller's contract, and either a copy or the caller's CIB
     let mut code = unsafe { call_operation(process, call, current, &mut scratch, output) };
     // SAFETY: null or the operation's result, which this function owns
-    let after = unsafe { node::read(scratch) };
+    let mut after = unsafe { node::read(scratch) };
     let mut cib = Cib::with_any_root(before);
     if code == 0 {
         // SAFETY: null or a string, by the caller's contract
@@ -248,7 +248,14 @@ unsafe extern "C-unwind" fn cib_perform_op(
                 }
                 return code;
             }
-            Err(failure) => code = failure.error.rc(),
+            Err(failure) => {
+                code = failure.error.rc();
+                if let Some(rejected) = failure.rejected {
+                    // SAFETY: the root of a copy, or of the caller's CIB, which is restored below
+                    let _ignored = unsafe { node::overwrite(scratch, &rejected) }; // `code` already reports a failure
+                    after = Some(*rejected);
+                }
+            }
         }
     }
     if in_place {
