@@ -8,7 +8,6 @@
 //!
 //! A wait lasts no longer than `cluster-recheck-interval`, and ends with anything that may bring the node back at another address.
 
-use super::operations::endpoint;
 use crate::{
     context::Context,
     history::{Histories, HistoryEntry, Origin},
@@ -65,9 +64,8 @@ impl Absences {
     }
 
     /// Begins to try the port of a node whose connection stops, if the node has asked for that.
-    pub(super) fn handle_stop(&mut self, stop: &Operation, context: &mut Context) {
+    pub(super) fn handle_stop(&mut self, stop: &Operation, (address, port): (String, u16), context: &mut Context) {
         let Some(absence @ Absence::Announced) = self.0.get_mut(&stop.resource) else { return };
-        let (address, port) = endpoint(stop, context);
         let container = stop.meta("container").map(str::to_owned);
         *absence = Absence::Awaited { address, port, container, until: end_of_wait(context), is_trying: false };
 

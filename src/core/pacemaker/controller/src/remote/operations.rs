@@ -45,7 +45,7 @@ impl Remotes {
                 context.start_timer(timer, Duration::from_millis(u64::from(timeout / 2)));
             }
             Task::Stop => {
-                self.absences.handle_stop(operation, context);
+                self.absences.handle_stop(operation, endpoint(operation, context), context);
                 self.close_connection(number, executor, context);
             }
             Task::MigrateTo => {

@@ -24,7 +24,7 @@ pub(super) fn log_late_setting(notification: &Document, found: &[Found], context
     let Some(patchset) = found.first().and_then(|found| notification.parent(found.change)) else { return };
 
     if Change::all_in(notification, patchset).any(|change| changes_setting(notification, change)) {
-        let text = "A change of monitor-on-exit applies to a running resource only after crm_resource --refresh";
+        let text = "A change of monitor-on-exit applies when the monitor is next started. To apply it now, run: crm_resource --refresh";
         context.log(Level::Notice, "monitor_on_exit", text);
     }
 }

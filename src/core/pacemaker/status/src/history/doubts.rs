@@ -14,7 +14,7 @@ use crate::{
     Unsettled, without_instance,
 };
 use core_agents::ocf;
-use core_messages::{attributes::UNFENCED_ATTRIBUTE, departure::Departure};
+use core_messages::departure::Departure;
 
 /// Fence agents that only cut a node off from its disks.
 const STORAGE_AGENTS: [&str; 5] = ["fence_brocade", "fence_cisco_mds", "fence_mpath", "fence_sanbox2", "fence_scsi"];
@@ -26,7 +26,7 @@ pub(super) fn apply_ready(status: &mut Status, doubts: &mut Vec<Doubt>) -> bool 
         Some(node) if status[node].is_history_read => {
             // A node that has missed its fencing brings back the attribute of an earlier unfencing, so it counts as unfenced.
             // Only startup probes would find its resources.
-            let is_overlooked = is_unfenced(status, node) && !status.options.startup_probes;
+            let is_overlooked = status[node].is_unfenced() && !status.options.startup_probes;
             if doubt.was_fenced && !is_overlooked {
                 apply_to_fenced(status, doubt, node);
             } else {
@@ -42,7 +42,7 @@ pub(super) fn apply_ready(status: &mut Status, doubts: &mut Vec<Doubt>) -> bool 
 /// Has a resource probed that may have outlived a fencing from the disks. It does no harm until its node is unfenced, so it neither
 /// counts as active nor is a reason to fence.
 fn apply_to_fenced(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
-    let may_be_unfenced = status.options.unfencing && !is_unfenced(status, node) && !status.is_guest(node);
+    let may_be_unfenced = status.options.unfencing && !status[node].is_unfenced() && !status.is_guest(node);
     if !may_be_unfenced
         || !status.has_safeguard(Departure::EvidenceOutlivesHistory)
         || is_known_to_be_down(status, node)
@@ -228,16 +228,12 @@ fn is_reachable(status: &Status, node: NodeIndex) -> bool {
 
 /// Returns whether a resource can only be probed after its node's unfencing. If it counted as active, it would be stopped first.
 fn awaits_unfencing(status: &Status, rsc: RscId, node: NodeIndex) -> bool {
-    status[rsc].is(RscFlags::NEEDS_UNFENCING) && !is_unfenced(status, node) && is_reachable(status, node)
+    status[rsc].is(RscFlags::NEEDS_UNFENCING) && !status[node].is_unfenced() && is_reachable(status, node)
 }
 
 /// Returns whether a resource may be active on a node that has not been unfenced, and has been started elsewhere.
 fn is_replaced_survivor(status: &Status, doubt: &Doubt, rsc: RscId, node: NodeIndex) -> bool {
     doubt.role > Role::Stopped && awaits_unfencing(status, rsc, node) && is_second_copy(status, rsc, node, doubt.role)
-}
-
-fn is_unfenced(status: &Status, node: NodeIndex) -> bool {
-    status[node].attribute(UNFENCED_ATTRIBUTE).is_some_and(|time| time != "0")
 }
 
 /// Returns the primitive with this name in histories, if they show it as active on a node.

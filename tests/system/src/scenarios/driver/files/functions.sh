@@ -127,3 +127,12 @@ check_daemons() { [ ! -e /run/scenario/daemons ] || list_daemons | diff /run/sce
 has_head_start() {
   awk -v least="$1" '$3 == "attempt" { time[++count] = $1 } END { exit time[2] - time[1] < least }' "$SHARED/timeline"
 }
+
+# These run the commands that the DC's log advises.
+follow_advice_for_watch() {
+  follow 'To apply it now, run: ' 'crm_resource --refresh' cat /var/log/pacemaker/pacemaker.log
+}
+
+follow_advice_for_deleted_remote() {
+  follow 'Stop them there, and then run: ' 'crm_node --force --remove *' cat /var/log/pacemaker/pacemaker.log
+}
