@@ -16,6 +16,7 @@ use core_xml::{Document, Element};
 /// Reasons for a new transition.
 const TICKETS: &str = "Ticket attribute change";
 pub(crate) const ATTRIBUTES: &str = "Transient attribute change";
+pub(crate) const HISTORY_REMOVAL: &str = "Resource state removal";
 pub(crate) const REMOTE_UP: &str = "Pacemaker Remote node integrated";
 
 /// The `crm-debug-origin` of the change in which a connection's host records a remote node as up. The DC later writes the same
@@ -151,8 +152,8 @@ fn finding_for_deletion(place: Place<'_>) -> Finding {
         NodePart::Attributes | NodePart::AttributeSet { .. } => Finding::StateDeleted(node, ATTRIBUTES),
         NodePart::Resource { entry: Some(entry), .. } => Finding::Deleted(node, entry.to_owned()),
         // also if the node is expected to go down: it may still be there, and the resource is no longer monitored
-        NodePart::Resource { entry: None, .. } => Finding::Event("Resource state removal"),
-        NodePart::History | NodePart::Resources => Finding::StateDeleted(node, "Resource state removal"),
+        NodePart::Resource { entry: None, .. } => Finding::Event(HISTORY_REMOVAL),
+        NodePart::History | NodePart::Resources => Finding::StateDeleted(node, HISTORY_REMOVAL),
         NodePart::State | NodePart::Other => Finding::StateDeleted(node, "Node state removal"),
     }
 }

@@ -41,6 +41,8 @@ pub(crate) struct Step {
     /// Whether it has `on-fail=ignore`.
     pub(crate) is_failure_ignored: bool,
     pub(crate) is_unfencing: bool,
+    /// Whether it completes the move of a guest's connection.
+    pub(crate) is_guest_arrival: bool,
     /// Whether it is an unfencing that is only for a remote node that does not answer.
     pub(crate) is_for_unreachable: bool,
     /// Whether it only deletes a history from the CIB, which the DC does itself.
@@ -82,6 +84,7 @@ impl Step {
             is_failure_ignored: has_meta("on_fail", "ignore"),
             is_unfencing: has_meta("stonith_action", "on"),
             is_for_unreachable: has_meta(IF_UNREACHABLE, "true"),
+            is_guest_arrival: text("operation") == Some(Task::MigrateFrom.name()) && meta.contains_key("container"),
             is_cib_only: text("mode") == Some("cib"),
             instance: of_resource("long-id").or_else(|| of_resource("id")).unwrap_or_default().to_owned(),
             timeout: millis("timeout"),

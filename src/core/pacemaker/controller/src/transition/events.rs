@@ -1,11 +1,11 @@
 //! Results of operations, and other events that a transition expects or not (`controld_te_events.c`, 2.1.5).
 
-use super::run::Run;
+use super::run::{Loss, Run};
 use crate::{
     cause::{AttributeChange, Cause},
     context::{Context, INCREMENT},
     decision::{Decision, JoinDecision, Next},
-    diff::{ATTRIBUTES, Finding, Found},
+    diff::{ATTRIBUTES, Finding, Found, HISTORY_REMOVAL},
     history::{HistoryEntry, Origin},
     in_flight::InFlight,
     peers::Progress,
@@ -95,6 +95,14 @@ impl Run {
                 None
             }
             Finding::FailureCleared(node) => self.expected_loss(&node).is_none().then_some(ATTRIBUTES),
+            // The plan was made with that history, whose resources may have been unmanaged, locked or blocked. Now they can start.
+            Finding::StateDeleted(node, HISTORY_REMOVAL) if self.expected_loss(&node) == Some(Loss::Fencing) => {
+                if !self.is_over() {
+                    let cause = Cause::of(report.document, change, context.peers);
+                    self.plan_afterwards(&cause, "The node was fenced", context);
+                }
+                self.is_over().then_some(HISTORY_REMOVAL)
+            }
             Finding::StateDeleted(node, reason) => self.expected_loss(&node).is_none().then_some(reason),
             Finding::Event(reason) => Some(reason),
             Finding::Deleted(node, entry) => {
@@ -130,7 +138,7 @@ impl Run {
         } else if is_read {
             self.abort_for(cause, INFINITY, ATTRIBUTES, context);
         } else if !self.is_over() {
-            self.plan_afterwards(cause, context);
+            self.plan_afterwards(cause, "No rule reads it", context);
         } else if !context.timers.is_running(Timer::Delay) {
             self.abort_for(cause, INFINITY, ATTRIBUTES, context);
         }
@@ -222,6 +230,9 @@ impl Run {
         if has_failed {
             let priority = step.action.priority.saturating_add(1).min(INFINITY);
             self.abort_for(&Cause::of(report.document, entry, context.peers), priority, "Event failed", context);
+        } else if step.is_guest_arrival {
+            // The scheduler plans no probes in a guest that moves. Unlike a new connection, a moved one aborts nothing.
+            self.plan_afterwards(&Cause::of(report.document, entry, context.peers), "A guest has moved", context);
         }
         self.count_failure(&outcome, node, step.is_failure_ignored, context);
     }

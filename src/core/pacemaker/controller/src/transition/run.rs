@@ -128,10 +128,10 @@ impl Run {
     }
 
     /// Lets the running transition start all its actions, and has another one computed after it.
-    pub(crate) fn plan_afterwards(&mut self, cause: &Cause, context: &mut Context) {
+    pub(crate) fn plan_afterwards(&mut self, cause: &Cause, reason: &str, context: &mut Context) {
         if self.next < Next::Plan {
             self.next = Next::Plan;
-            let text = format!("Transition {} continues despite {}: No rule reads it", self.number(), cause.subject);
+            let text = format!("Transition {} continues despite {}: {reason}", self.number(), cause.subject);
             context.log(Level::Info, "abort_transition_graph", text);
         }
     }
@@ -234,7 +234,9 @@ impl Run {
     /// Returns how a started action takes down the node with this id. `None` means
     /// that the transition does not expect the node's loss.
     pub(crate) fn expected_loss(&self, node: &str) -> Option<Loss> {
-        let task = self.started_steps().find(|step| step.downed.iter().any(|downed| downed == node))?.task.clone();
+        // The connection of a remote node that is fenced stops, too.
+        let steps = self.started_steps().filter(|step| step.downed.iter().any(|downed| downed == node));
+        let task = steps.min_by_key(|step| step.task != Task::Fence)?.task.clone();
         Some(if task == Task::Fence { Loss::Fencing } else { Loss::Shutdown { task } })
     }
 }

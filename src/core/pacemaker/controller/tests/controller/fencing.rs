@@ -1,7 +1,7 @@
 //! The DC's requests to the fencer, and the check of watchdogs.
 
 use crate::{
-    cluster::{ALL, Cluster, hosts},
+    cluster::{ALL, Cluster, hosts, operation},
     remote::on_connection,
 };
 use core_agents::{ExecStatus, Outcome};
@@ -59,6 +59,26 @@ fn a_request_without_an_answer_fails_after_the_time_that_the_fencer_names() {
     // the fencer may still succeed
     cluster.report_fencing("n3", "controller", true, false);
     assert!(!cluster.is_unclean(3));
+}
+
+#[test]
+fn the_dc_plans_again_when_its_fencing_has_erased_a_history() {
+    for is_last_action in [true, false] {
+        let mut cluster = Cluster::with_agents();
+        cluster.start_db(3);
+        cluster.power_off(3);
+
+        let fencing = fencing("reboot").replace("</crm_event>", "<downed><node id='3'/></downed></crm_event>");
+        let others = (!is_last_action).then(|| operation("web_start_0", 2, ""));
+        cluster.run(&[fencing].into_iter().chain(others).collect::<Vec<_>>());
+        cluster.answer_fencer_call(1, &FenceResult::success());
+        if !is_last_action {
+            assert_eq!(cluster.state(1), State::Running);
+            cluster.finish("web_start_0", 0);
+        }
+
+        assert_eq!(cluster.state(1), State::Planning, "{is_last_action}");
+    }
 }
 
 #[test]
