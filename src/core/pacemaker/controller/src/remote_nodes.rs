@@ -121,11 +121,9 @@ impl RemoteNodes {
         self.waits.remove(node);
     }
 
-    /// Ends the waits of a controller that has left. Returns whether there were any.
-    pub(crate) fn end_waits_of(&mut self, watcher: &str) -> bool {
-        let count = self.waits.len();
-        self.waits.retain(|_, wait| wait.watcher != watcher);
-        self.waits.len() < count
+    /// Ends the waits of a controller that has left, and returns their nodes.
+    pub(crate) fn end_waits_of(&mut self, watcher: &str) -> Vec<String> {
+        self.waits.extract_if(.., |_, wait| wait.watcher == watcher).map(|(node, _)| node).collect()
     }
 
     /// Returns whether a controller waits for a node's return at this monotonic time.

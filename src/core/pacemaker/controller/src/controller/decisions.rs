@@ -10,7 +10,7 @@ use crate::{
     membership::{declare_lost, delete_attributes_of_lost_nodes},
     plan::{plan_after_delay, schedule_recheck},
     properties::{read_options, write_properties},
-    remote::{record_fenced_guest, report_remote},
+    remote::{handle_lost_watcher, record_fenced_guest, report_remote},
     route::Source,
     state::State,
     timers::Timer,
@@ -53,9 +53,7 @@ impl Controller {
             Decision::RemoveController(name) => {
                 self.parts.jobs.forget_node(&name);
                 self.parts.fencing.outdate_fencing_requests(&name);
-                if self.remote_nodes.end_waits_of(&name) {
-                    self.step(|_, context| context.abort_transition("Nobody waits for a remote node any more"));
-                }
+                self.step(|_, context| handle_lost_watcher(&name, context));
             }
             Decision::DeclareLost(id) => self.step(|parts, context| declare_lost(id, &parts.run, context)),
 

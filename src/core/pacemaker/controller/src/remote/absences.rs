@@ -15,6 +15,7 @@ use crate::{
     message::Message,
     operation::Operation,
     state::State,
+    stop::withdraw_stop_request,
     timers::Timer,
     transition::Run,
 };
@@ -158,6 +159,15 @@ pub(crate) fn handle_absence_notice(sender: &str, message: &Document, run: &Run,
         if context.leads && (context.state == State::Planning || !has_unwatched_absence(run, context)) {
             context.abort_transition("Pacemaker Remote node returned");
         }
+    }
+}
+
+/// Ends the waits of a controller that has left.
+pub(crate) fn handle_lost_watcher(watcher: &str, context: &mut Context) {
+    for node in context.remote_nodes.end_waits_of(watcher) {
+        // The stop of the connection would have removed the request. While it stays, no plan connects to the node again.
+        withdraw_stop_request(&node, context);
+        context.abort_transition("Nobody waits for a remote node any more");
     }
 }
 

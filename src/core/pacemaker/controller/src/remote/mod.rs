@@ -13,7 +13,7 @@ mod relay;
 mod remotes;
 mod state;
 
-pub(crate) use absences::handle_absence_notice;
+pub(crate) use absences::{handle_absence_notice, handle_lost_watcher};
 pub(crate) use relay::Sessions;
 pub(crate) use remotes::Remotes;
 pub(crate) use state::{handle_remote_state, record_fenced_guest, record_fenced_remote, report_remote};

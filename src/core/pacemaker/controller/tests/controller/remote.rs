@@ -180,6 +180,18 @@ fn a_wait_ends_with_its_watcher_a_fencing_or_an_edit_of_the_resources() {
 }
 
 #[test]
+fn a_request_to_shut_down_ends_with_the_controller_that_had_the_connection() {
+    let mut cluster = connected();
+    let request = parse("<notify lrmd_ipc_op='shutdown_req' lrmd_ipc_session='0'/>");
+    cluster.with(2, |controller, now| controller.handle_executor_event(Some("far"), &request, now));
+    cluster.run_until_idle();
+    assert!(cluster.attributes["shutdown"].is_some());
+
+    cluster.power_off(2);
+    assert_eq!(cluster.attributes["shutdown"], None);
+}
+
+#[test]
 fn a_wait_ends_with_the_recheck_interval() {
     let mut cluster = connected();
     cluster.set_option("cluster-recheck-interval", "60s");
