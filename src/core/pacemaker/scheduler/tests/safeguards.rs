@@ -26,6 +26,8 @@ struct Case {
     remote_attributes: &'static str,
     /// The members that are down.
     down: Vec<&'static str>,
+    /// The members on which only Corosync runs.
+    pending: Vec<&'static str>,
     /// Further cluster options as `NAME=VALUE`.
     options: &'static str,
     /// By default, the oldest one.
@@ -97,6 +99,8 @@ impl Case {
         for (node, attributes) in MEMBERS.into_iter().zip(self.attributes.map(pairs)) {
             let state = if self.down.contains(&node) {
                 "in_ccm='false' crmd='offline' join='down' expected='down'"
+            } else if self.pending.contains(&node) {
+                "in_ccm='true' crmd='offline' join='down' expected='down'"
             } else {
                 "in_ccm='true' crmd='online' join='member' expected='member'"
             };
@@ -200,6 +204,31 @@ fn forgotten_primary(meta: &str) -> Case {
 fn evidence_outlives_history_prevents_a_second_primary_beside_a_node_in_maintenance() {
     let case = Case { attributes: ["master-db=10", "maintenance=true", ""], ..forgotten_primary("") };
     case.assert_prevents("EvidenceOutlivesHistory", "db_promote n1", &["db_monitor n2"]);
+}
+
+/// Returns a database with an instance on n2, where Pacemaker has exited without stopping it. An application needs the primary.
+fn stranded_instance(history: &'static str) -> Case {
+    Case {
+        resources: clone("db", "promotable=true clone-max=2") + &primitive("app", ""),
+        constraints: "<rsc_order id='a' first='dbs' first-action='promote' then='app' then-action='start'/>\
+                      <rsc_colocation id='b' rsc='app' with-rsc='dbs' with-rsc-role='Promoted' score='INFINITY'/>"
+            .to_owned()
+            + &location("dbs", "n3", "-INFINITY"),
+        history: vec!["n1 db start 0", history],
+        attributes: ["master-db=10", "", ""],
+        pending: vec!["n2"],
+        ..Case::default()
+    }
+}
+
+#[test]
+fn unaccounted_nodes_are_lost_prevents_a_second_primary_beside_a_pending_node() {
+    stranded_instance("n2 db promote 0").assert_prevents("UnaccountedNodesAreLost", "db_promote n1", &NOTHING);
+}
+
+#[test]
+fn unaccounted_nodes_are_lost_leaves_a_promotion_beside_an_unpromoted_instance_on_a_pending_node() {
+    stranded_instance("n2 db start 0").assert_leaves("UnaccountedNodesAreLost", &["app_start n1", "db_promote n1"]);
 }
 
 #[test]

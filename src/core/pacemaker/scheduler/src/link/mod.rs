@@ -10,6 +10,7 @@ mod probes;
 mod propagate;
 mod rule;
 mod store;
+mod stranded;
 mod waits;
 
 pub(crate) use blocked::misleading_instances;
@@ -23,6 +24,8 @@ use propagate::Propagation;
 
 /// Turns all orders into links, and applies their rules until no action changes any more.
 pub(crate) fn link_all(draft: &mut Draft, colocations: &Colocations, assignments: &mut Assignments) {
+    stranded::block_promotions(draft);
+
     let orders = draft.orders.take();
     orders.iter().for_each(|order| apply::link_order(draft, order));
     Propagation::new(draft, colocations, assignments).block_all_dependents();
