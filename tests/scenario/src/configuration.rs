@@ -14,7 +14,7 @@ pub(crate) type Pairs = Vec<(&'static str, &'static str)>;
 /// What differs between real hosts and simulated ones.
 #[derive(Clone, Copy, Debug)]
 pub struct Site<'a> {
-    /// The address of the remote node.
+    /// The address of the first remote node. The others are reached by their names.
     pub remote_address: &'a str,
     /// Whether Debian's tools read the status. With `shutdown-lock`, they can take a remote node for offline.
     pub has_reference_tools: bool,
@@ -45,18 +45,16 @@ keywords!(Devices {
     "storage" => Storage,
 });
 
-/// What the fourth host is.
+/// What one of [`Host::REMOTES`] is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Remote {
-    /// There is none.
-    None,
     /// A remote node.
     Node,
-    /// A guest node in [`Resource::Machine`].
+    /// A guest node in its one of [`Resource::MACHINES`].
     Guest,
 }
 
-keywords!(Remote { "none" => None, "node" => Node, "guest" => Guest });
+keywords!(Remote { "node" => Node, "guest" => Guest });
 
 /// A preference of a resource, or of the remote node's connection, for a host.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -94,7 +92,7 @@ pub struct Configuration {
     /// Whether their constraints are written with resource sets.
     pub(crate) has_sets: bool,
     pub(crate) locations: Vec<Location>,
-    pub(crate) remote: Remote,
+    pub(crate) remotes: Vec<Remote>,
     pub(crate) devices: Devices,
     pub(crate) options: Pairs,
     pub(crate) resource_defaults: Pairs,
@@ -127,7 +125,7 @@ settings!(Configuration {
     "needs" => dependencies,
     "sets" => has_sets,
     "locations" => locations,
-    "remote" => remote,
+    "remote" => remotes,
     "devices" => devices,
     "options" => options,
     "resource-defaults" => resource_defaults,
@@ -152,7 +150,7 @@ impl Default for Configuration {
             dependencies: Vec::new(),
             has_sets: false,
             locations: Vec::new(),
-            remote: Remote::None,
+            remotes: Vec::new(),
             devices: Devices::Shared,
             options: Vec::new(),
             resource_defaults: Vec::new(),
@@ -188,6 +186,12 @@ impl Configuration {
         if place(Resource::FirstShard).map(|index| index + 1) != place(Resource::SecondShard) {
             return Err("`shard:0, shard:1` are a clone: list both, in this order".to_owned());
         }
+        if self.remotes.len() > Host::REMOTES.len() {
+            return Err(format!("list at most {} remote nodes", Host::REMOTES.len()));
+        }
+        if let Some((guest, machine)) = self.guests().find(|(_, machine)| !self.resources.contains(machine)) {
+            return Err(format!("the guest `{guest:?}` needs the resource `{}`: list that first", machine.id()));
+        }
         let repeated = self.resources.iter().enumerate().find(|(index, resource)| place(**resource) != Some(*index));
         repeated.map_or(Ok(()), |(_, resource)| Err(format!("list `{}` only once", resource.id())))
     }
@@ -212,16 +216,34 @@ impl Configuration {
         &self.resources
     }
 
-    /// Returns the members, and the remote node if there is one.
+    /// Returns the members, and then the remote nodes and guests.
     #[must_use]
     pub fn hosts(&self) -> &'static [Host] {
-        if self.remote == Remote::None { &Host::MEMBERS } else { &Host::ALL }
+        &Host::ALL[..Host::MEMBERS.len() + self.remotes.len()]
     }
 
-    /// Returns whether the fourth host is a guest, which has power while [`Resource::Machine`] runs.
+    /// Returns the remote nodes and guests.
+    #[must_use]
+    pub fn remote_hosts(&self) -> &'static [Host] {
+        &Host::REMOTES[..self.remotes.len()]
+    }
+
+    /// Returns each guest with its machine. A guest only has power while that runs.
+    pub fn guests(&self) -> impl Iterator<Item = (Host, Resource)> {
+        let all = Host::REMOTES.into_iter().zip(Resource::MACHINES).zip(&self.remotes);
+        all.filter(|(_, kind)| **kind == Remote::Guest).map(|(guest, _)| guest)
+    }
+
+    /// Returns the machine of a host, or `None` if that is no guest.
+    #[must_use]
+    pub fn machine_of(&self, host: Host) -> Option<Resource> {
+        self.guests().find(|(guest, _)| *guest == host).map(|(_, machine)| machine)
+    }
+
+    /// Returns whether any host is a guest.
     #[must_use]
     pub fn has_guest(&self) -> bool {
-        self.remote == Remote::Guest
+        self.remotes.contains(&Remote::Guest)
     }
 
     /// Returns whether the cluster looks for active resources. If not, whoever deletes their history starts them twice.
@@ -287,7 +309,8 @@ impl Configuration {
     }
 
     /// Returns whether an option of the cluster or a default of resources has this value.
-    pub(crate) fn has_option(&self, name: &str, value: &str) -> bool {
+    #[must_use]
+    pub fn has_option(&self, name: &str, value: &str) -> bool {
         let pacemaker_default = [("resource-stickiness", "0")];
         let mut pairs = self.options.iter().chain(&self.resource_defaults).chain(&pacemaker_default);
         pairs.find(|(own, _)| *own == name) == Some(&(name, value))
@@ -315,7 +338,7 @@ impl Configuration {
     pub fn cib(&self, site: Site<'_>) -> String {
         // tests share the processors, and their load must not slow the cluster down
         let mut options = [&[("load-threshold", "0%")], &self.options[..]].concat();
-        if site.has_reference_tools && self.remote != Remote::None {
+        if site.has_reference_tools && !self.remotes.is_empty() {
             options.retain(|(name, _)| *name != "shutdown-lock");
         }
         let timeout = format!("{}s", Pace::QUICK.timeout.as_secs());
@@ -347,7 +370,7 @@ impl Configuration {
                 write_set("meta_attributes", &format!("{id}-meta_attributes"), provides),
             )
         };
-        let hosts = if self.has_guest() { &Host::MEMBERS } else { self.hosts() };
+        let hosts: Vec<Host> = self.hosts().iter().copied().filter(|host| self.machine_of(*host).is_none()).collect();
         let map: Vec<String> = hosts.iter().map(|host| format!("{}:{}", host.name(), host.outlet())).collect();
         let shared = |kind: &str| device(kind, kind, &[("pcmk_host_map", &map.join(";"))]);
         let own = |host: &Host| {
@@ -411,15 +434,14 @@ impl Configuration {
         let id = resource.primitive_id();
         let parameters = [("generation", "0"), ("note", "0")];
         let parameters = write_set("instance_attributes", &format!("{id}-instance_attributes"), &parameters);
-        let options =
-            [("allow-migrate", "true"), ("remote-node", Host::REMOTE.name()), ("remote-allow-migrate", "true")];
-        let options = match resource {
-            Resource::Machine => write_set(
-                "meta_attributes",
-                "machine-meta_attributes",
-                &options[..if self.has_guest() { 3 } else { 1 }],
-            ),
-            _ => String::new(),
+        let mut options = vec![("allow-migrate", "true")];
+        if let Some((guest, _)) = self.guests().find(|(_, machine)| *machine == resource) {
+            options.extend([("remote-node", guest.name()), ("remote-allow-migrate", "true")]);
+        }
+        let options = if resource.has(Action::MigrateTo) {
+            write_set("meta_attributes", &format!("{id}-meta_attributes"), &options)
+        } else {
+            String::new()
         };
         let is_important = self.important == Some(resource);
         let priority = is_important.then(|| write_set("meta_attributes", &format!("{id}-rank"), &[("priority", "10")]));
@@ -428,7 +450,7 @@ impl Configuration {
         format!("<primitive id='{id}' {agent}>{parameters}{options}<operations>{operations}</operations></primitive>")
     }
 
-    /// Returns the resources and the remote node's connection.
+    /// Returns the resources and the connections of remote nodes.
     fn write_resources(&self, site: Site<'_>) -> String {
         let mut parts = Vec::new();
         for resource in self.resources.iter().copied() {
@@ -450,11 +472,13 @@ impl Configuration {
                 _ => primitive,
             });
         }
-        if self.remote == Remote::Node {
+        for host in self.remote_hosts().iter().filter(|host| self.machine_of(**host).is_none()) {
+            let id = host.name();
+            let server = if *host == Host::REMOTE { site.remote_address } else { id };
             parts.push(format!(
-                "<primitive id='remote' class='ocf' provider='pacemaker' type='remote'>{}\
-                 <operations><op id='remote-monitor' name='monitor' interval='10s'/></operations></primitive>",
-                write_set("instance_attributes", "remote-instance_attributes", &[("server", site.remote_address)])
+                "<primitive id='{id}' class='ocf' provider='pacemaker' type='remote'>{}\
+                 <operations><op id='{id}-monitor' name='monitor' interval='10s'/></operations></primitive>",
+                write_set("instance_attributes", &format!("{id}-instance_attributes"), &[("server", server)])
             ));
         }
         parts.concat()

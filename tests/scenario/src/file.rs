@@ -224,13 +224,13 @@ impl Scenario {
         self.nodes.is_empty()
     }
 
-    /// Returns the members, and then the remote node if there is one.
+    /// Returns the members, and then the remote nodes.
     #[must_use]
     pub fn hosts(&self) -> &[Host] {
         if self.is_model() { self.configuration.hosts() } else { &self.nodes }
     }
 
-    /// Returns the hosts without the remote node.
+    /// Returns the hosts without the remote nodes.
     #[must_use]
     pub fn members(&self) -> Vec<Host> {
         self.hosts().iter().copied().filter(|host| !host.is_remote()).collect()
@@ -298,6 +298,8 @@ mod tests {
             ("resources spare\nafter 3 heal", "bug:2: `3` is invalid here: use a time"),
             ("resources spare\ncrash store", "bug:2: this cluster has no `store`"),
             ("resources spare\nkill remote corosync", "bug:2: a remote node"),
+            ("resources machine\nremote node, guest", "bug:2: the guest `remote2` needs the resource `vm2`"),
+            ("resources spare\nremote node, node, node, node", "bug:2: list at most 3"),
             ("resources database", "bug:1: `address, database`"),
             ("resources spare\nnodes n1 n2", "bug:2: use either"),
             ("nodes n1 n3", "bug:1: list two"),

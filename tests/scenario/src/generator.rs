@@ -21,6 +21,9 @@ const PAUSES: [u64; 6] = [0, 0, 300, 1500, 4000, 8000];
 /// Steps of the clock in seconds.
 const CLOCK_STEPS: [i32; 6] = [-86_400, -3600, -20, 20, 3600, 86_400];
 
+/// Times for which a remote node is away when it reboots, in seconds. The longer ones outlast the starts of its connection.
+const REBOOTS: [u64; 4] = [2, 8, 55, 150];
+
 /// Number of attribute changes in a burst.
 const BURST: u32 = 60;
 
@@ -42,6 +45,7 @@ enum Kind {
     Standby,
     Restore,
     Stop,
+    Reboot,
     Misbehave,
     Crash,
     Freeze,
@@ -64,7 +68,7 @@ const KINDS: [&[Kind]; 4] = [
         Kind::Push,
         Kind::Burst,
     ],
-    &[Kind::Move, Kind::Restart, Kind::Generation, Kind::Standby, Kind::Restore, Kind::Stop],
+    &[Kind::Move, Kind::Restart, Kind::Generation, Kind::Standby, Kind::Restore, Kind::Stop, Kind::Reboot],
     &[Kind::Misbehave, Kind::Crash],
     &[Kind::Freeze, Kind::Fence, Kind::PowerOff, Kind::Split, Kind::KillCorosync],
 ];
@@ -115,6 +119,7 @@ impl Scenario {
             harms: random.weigh(&[0, 1, 2, 3, 3]),
             random,
             configuration: &configuration,
+            venue,
             steps: vec![(Duration::ZERO, Step::CheckAll)],
             undo: Vec::new(),
             off: BTreeSet::new(),
@@ -135,6 +140,7 @@ struct Generator<'a> {
     /// The same for the harms of rounds.
     harms: Vec<usize>,
     configuration: &'a Configuration,
+    venue: Venue,
     steps: Vec<(Duration, Step)>,
     /// Steps that end a fault of this round.
     undo: Vec<Step>,
@@ -197,7 +203,7 @@ impl Generator<'_> {
         }
         // A node that stops in maintenance leaves its resources running, and a saved CIB would bring maintenance back.
         if kinds.contains(&Kind::Maintenance) {
-            kinds.retain(|kind| !matches!(kind, Kind::Stop | Kind::Save | Kind::Restore | Kind::Push));
+            kinds.retain(|kind| !matches!(kind, Kind::Stop | Kind::Reboot | Kind::Save | Kind::Restore | Kind::Push));
         }
         // A new member's CIB is empty until it has joined.
         if matches!(self.steps.last(), Some((_, Step::Add(..)))) {
@@ -216,6 +222,13 @@ impl Generator<'_> {
 
     /// Adds a round with `count` chosen steps.
     fn add_round(&mut self, count: usize) {
+        // Most other steps in their round would excuse the fencing of a node that reboots.
+        if self.can_reboot() && self.off.is_empty() && self.random.permille(250) {
+            self.add_reboots();
+            self.add_at_once(Step::Repair);
+            self.add_at_once(Step::Check);
+        }
+
         self.change_members();
         let kinds = self.choose_kinds();
         let first = self.steps.len();
@@ -234,7 +247,7 @@ impl Generator<'_> {
     fn end_round(&mut self, kinds: &[Kind]) {
         // recovery must not depend on the return of a host
         let stays_off = self.off.first().copied().filter(|_| self.removed.is_none() && self.random.permille(500));
-        let stays_off = stays_off.filter(|host| *host != Host::REMOTE || !self.configuration.connects_for_ever());
+        let stays_off = stays_off.filter(|host| !host.is_remote() || !self.configuration.connects_for_ever());
         // a host that has begun maintenance while it was cut off may have the newest configuration, and brings it back
         let has_taken = |step| self.steps.iter().any(|(_, taken)| *taken == step);
         let has_own_maintenance =
@@ -260,7 +273,7 @@ impl Generator<'_> {
         self.undo.extend(self.off.iter().filter(|host| Some(**host) != self.removed).map(|host| Step::Boot(*host)));
     }
 
-    /// Sometimes adds, removes or rebuilds a member of the calm cluster, or confirms that one is off.
+    /// Sometimes adds, removes or rebuilds a member of the calm cluster, confirms that one is off, or loses one in maintenance.
     fn change_members(&mut self) {
         let host = self.random.choose(&Host::MEMBERS);
         if let Some(removed) = self.removed.take() {
@@ -282,7 +295,30 @@ impl Generator<'_> {
                 self.add_at_once(Step::AwaitCommands);
                 self.add(Step::BreakSwitch(false));
             }
+            4 => {
+                self.add_command(Command::NodeMaintenance(host, true));
+                self.add_at_once(Step::Check);
+                self.add_fault(Step::PowerOff(host), Step::Boot(host));
+                self.add_at_once(Step::Check);
+                self.add_command(Command::NodeMaintenance(host, false));
+                self.add_at_once(Step::Check);
+            }
             _ => {}
+        }
+    }
+
+    /// Returns whether there are remote nodes that can reboot in order.
+    fn can_reboot(&self) -> bool {
+        self.venue == Venue::Simulator && !self.configuration.remote_hosts().is_empty()
+    }
+
+    /// Adds orderly reboots of most remote nodes, which overlap.
+    fn add_reboots(&mut self) {
+        for host in self.configuration.remote_hosts() {
+            if self.random.permille(800) {
+                let time = Duration::from_secs(self.random.choose(&REBOOTS));
+                self.add(Step::Reboot(*host, time));
+            }
         }
     }
 
@@ -300,7 +336,10 @@ impl Generator<'_> {
         let (host, member) = (self.random.choose(self.configuration.hosts()), self.random.choose(&Host::MEMBERS));
         let one_or_all = self.random.permille(800).then_some(resource);
         let is_on = self.random.permille(500);
+        let machine = self.configuration.machine_of(host);
         match kind {
+            // A guest has no outlet.
+            Kind::Fence | Kind::PowerOff if let Some(machine) = machine => self.add(Step::Crash(machine)),
             Kind::Refresh if is_on => self.add_command(Command::RefreshOn(resource, host)),
             Kind::Move if is_on && self.configuration.resources().contains(&Resource::Machine) => {
                 self.add_slow_migration(member);
@@ -341,7 +380,7 @@ impl Generator<'_> {
             Kind::Kill => {
                 let daemon =
                     if self.random.permille(100) { Daemon::Launcher } else { self.random.choose(&Daemon::CHILDREN) };
-                self.add(Step::Kill(host, if host == Host::REMOTE { Daemon::Executor } else { daemon }));
+                self.add(Step::Kill(host, if host.is_remote() { Daemon::Executor } else { daemon }));
             }
             Kind::KillCorosync => self.add(Step::Kill(member, Daemon::Corosync)),
             Kind::Freeze if self.random.permille(200) => {
@@ -352,7 +391,8 @@ impl Generator<'_> {
                 self.add(Step::Freeze(member, daemon));
                 self.undo.extend(is_on.then_some(Step::Thaw(member)));
             }
-            Kind::Stop => self.add_fault(Step::Stop(member), Step::Start(member)),
+            Kind::Reboot if self.can_reboot() => self.add_reboots(),
+            Kind::Stop | Kind::Reboot => self.add_fault(Step::Stop(member), Step::Start(member)),
             Kind::Split => self.add_fault(Step::Split(host), Step::Heal),
             Kind::PowerOff if !self.off.contains(&host) => self.add_fault(Step::PowerOff(host), Step::Boot(host)),
             Kind::Crash | Kind::PowerOff => self.add(Step::Crash(resource)),

@@ -19,7 +19,7 @@ use std::{
 pub const WATCH: Duration = Duration::from_secs(8);
 /// Maximum time for a step that waits, if actions are quick. After it, the last flaw is a violation.
 pub const STEP_TIMEOUT: Duration = Duration::from_secs(240);
-/// Maximum number of plans without an event between two calms.
+/// Maximum number of plans without an event between two calms, if upstream takes part.
 const RECHECKS_MAX: u8 = 4;
 
 /// What a cluster says about itself.
@@ -49,6 +49,8 @@ pub struct Judge {
     unstopped: BTreeSet<Place>,
     /// Resources whose monitor has run since [`Judge::begin_watch`].
     monitored: BTreeSet<(Resource, Host)>,
+    /// Hosts that a user has put in maintenance, which cancels their monitors.
+    maintained: BTreeSet<Host>,
     /// Hosts without power.
     off: BTreeSet<Host>,
     /// Hosts that were unfenced since they lost their power.
@@ -72,7 +74,8 @@ impl Judge {
             runs: None,
             unstopped: BTreeSet::new(),
             monitored: BTreeSet::new(),
-            off: BTreeSet::new(),
+            maintained: BTreeSet::new(),
+            off: configuration.guests().map(|(guest, _)| guest).collect(),
             unfenced: BTreeSet::new(),
             to_fence: BTreeSet::new(),
             is_pushing: false,
@@ -83,6 +86,16 @@ impl Judge {
     /// Allows the fencing of a host on which a daemon dies. The reference's daemons need this.
     pub fn accept_kills(&mut self) {
         self.causes.accept_kills();
+    }
+
+    /// Allows the fencing of a member that stops only after [`Judge::record_escalation`], which the caller promises to call.
+    pub fn expect_escalation_reports(&mut self) {
+        self.causes.expect_escalation_reports();
+    }
+
+    /// Records that a member's shutdown has outlasted `shutdown-escalation`.
+    pub fn record_escalation(&mut self, host: Host) {
+        self.causes.record_escalation(host);
     }
 
     /// Returns the configuration with which the cluster has started.
@@ -119,6 +132,7 @@ impl Judge {
             | Step::Split(host) => self.allow_runs_after_loss(host),
             Step::Stop(_)
             | Step::Start(_)
+            | Step::Reboot(..)
             | Step::ShutDown(_)
             | Step::BringUp(_)
             | Step::Heal
@@ -126,8 +140,11 @@ impl Judge {
             | Step::Repair => self.allow_all_runs(),
             _ => {}
         }
-        if let Step::Run(_, Command::Fence(host)) = step {
-            self.to_fence.extend((!self.off.contains(&host)).then_some(host));
+        match step {
+            Step::Run(_, Command::Fence(host)) if !self.off.contains(&host) => drop(self.to_fence.insert(host)),
+            Step::Run(_, Command::NodeMaintenance(host, true)) => drop(self.maintained.insert(host)),
+            Step::Run(_, Command::NodeMaintenance(host, false)) => drop(self.maintained.remove(&host)),
+            _ => {}
         }
     }
 
@@ -153,7 +170,11 @@ impl Judge {
             | Command::SetNote(resource, _) => self.allow_runs(resource),
             Command::Promote(_) => self.allow_runs(Resource::Store),
             Command::Restart(resource) => [resource; 2].into_iter().for_each(|resource| self.allow_runs(resource)),
-            Command::Cleanup(_) | Command::Refresh(_) | Command::RefreshOn(..) | Command::Maintenance(_) => {
+            Command::Cleanup(_)
+            | Command::Refresh(_)
+            | Command::RefreshOn(..)
+            | Command::Maintenance(_)
+            | Command::NodeMaintenance(..) => {
                 self.causes.failed().clone().into_iter().for_each(|resource| self.allow_runs(resource));
             }
             // a resource that is locked to the host starts there first, and then goes where it belongs
@@ -178,24 +199,29 @@ impl Judge {
         }
         for resource in Resource::ALL {
             let has_acted = self.runs.as_ref().is_some_and(|runs| runs.has_any((resource, host)));
-            let is_limited = self.configuration.clone_max(resource).is_some();
-            let may_move = is_limited && self.activity.claim((resource, host)) > Role::Stopped;
-            if has_acted || may_move || self.activity.is_exclusive((resource, host)) {
+            if has_acted || self.may_move((resource, host)) {
                 self.allow_runs(resource);
             }
         }
     }
 
-    /// Ties a resource to the fate of a host, if it may be nowhere else now.
+    /// Returns whether a resource can move from a host: it may be nowhere else now, or it is an instance of a limited clone.
+    fn may_move(&self, (resource, host): Place) -> bool {
+        let is_limited = self.configuration.clone_max(resource).is_some();
+        self.activity.is_exclusive((resource, host))
+            || (is_limited && self.activity.claim((resource, host)) > Role::Stopped)
+    }
+
+    /// Ties a resource to the fate of a host, if it can move from there.
     fn record_presence(&mut self, (resource, host): Place) {
-        if self.activity.is_exclusive((resource, host)) {
+        if self.may_move((resource, host)) {
             self.causes.record_presence(resource, host);
         }
     }
 
-    /// Records that a member has, or wants, the connection to the remote node. Without such reports, any member may have it.
-    pub fn record_connection(&mut self, host: Host) {
-        self.causes.record_connection(host);
+    /// Records that a member has, or wants, the connection to a remote node. Without such reports, any member may have it.
+    pub fn record_connection(&mut self, remote: Host, member: Host) {
+        self.causes.record_connection(remote, member);
     }
 
     /// Records that an action has begun to fail or to hang.
@@ -227,7 +253,7 @@ impl Judge {
         }
         // the result of the first stop may have been lost with the connection, and a second one changes nothing
         let is_stopped = self.activity.role((resource, host)) == Role::Stopped;
-        if action == Action::Stop && is_stopped && host == Host::REMOTE && self.causes.may_lose_result(resource, host) {
+        if action == Action::Stop && is_stopped && host.is_remote() && self.causes.may_lose_result(resource, host) {
             self.allow_runs(resource);
         }
         if action == Action::Start && self.configuration.has_unfencing() && !self.unfenced.contains(&host) {
@@ -392,16 +418,47 @@ impl Judge {
     fn has_work_left(&self, actions: &[String]) -> bool {
         // an expired fail count has no effect. If its entry was lost or a clock has jumped, no timer is set for its removal
         let expires = self.configuration.has_option("failure-timeout", "20s");
-        // The scheduler always wants to connect to the remote node. After its shutdown, that waits for the next event.
+        // The scheduler always wants to connect to a remote node. After its shutdown, that waits for its return.
+        let connects_to = |host: &Host| actions.iter().any(|action| action.starts_with(&format!("{host:?}_start_0")));
         let awaits_remote =
-            self.off.contains(&Host::REMOTE) && actions.iter().any(|action| action.starts_with("remote_start_0"));
+            self.off.iter().any(|host| connects_to(host) && self.configuration.machine_of(*host).is_none());
         !awaits_remote && actions.iter().any(|action| !(expires && action.contains("_clear_failcount_")))
     }
 
-    /// Returns whether an idle DC needs another plan, and may have it. As with upstream, what a transition leaves undone waits for
-    /// `cluster-recheck-interval`, and tests cut that wait short.
+    /// Returns whether the scheduler only wants to move resources that have no stickiness. As with upstream, its own moves can change
+    /// the balance. That may wait for the next recheck, because doing it sooner would only interrupt services again.
+    #[must_use]
+    pub fn is_rebalancing(&self, snapshot: &Snapshot) -> bool {
+        let subjects = |tasks: &[&str]| -> BTreeSet<&str> {
+            let keys = snapshot.actions.iter().filter_map(|action| action.split(' ').next());
+            keys.filter_map(|key| tasks.iter().find_map(|task| key.strip_suffix(task))).collect()
+        };
+        let leaving = subjects(&["_stop_0"]);
+
+        self.configuration.has_option("resource-stickiness", "0")
+            && !leaving.is_empty()
+            && leaving == subjects(&["_start_0", "_migrate_to_0"])
+    }
+
+    /// Checks what the scheduler wants in a cluster that has been quiet, with an idle DC.
+    ///
+    /// # Errors
+    /// [`Rule::Idle`]
+    pub fn check_idle(&self, snapshot: &Snapshot) -> Verdict {
+        if self.has_work_left(&snapshot.actions) {
+            return Err((
+                Rule::Idle,
+                format!("the DC is idle, but the scheduler wants {}", snapshot.actions.join(", ")),
+            ));
+        }
+        Ok(())
+    }
+
+    /// Returns whether an idle DC needs another plan, and may have it. With upstream, what a transition leaves undone waits for
+    /// `cluster-recheck-interval`, and tests cut that wait short. Systole's DC gets no such help.
     pub fn allow_recheck(&mut self, snapshot: &Snapshot) -> bool {
-        let is_allowed = self.has_work_left(&snapshot.actions) && self.rechecks < RECHECKS_MAX;
+        let is_allowed =
+            self.causes.has_upstream() && self.has_work_left(&snapshot.actions) && self.rechecks < RECHECKS_MAX;
         self.rechecks += u8::from(is_allowed);
         is_allowed
     }
@@ -415,7 +472,7 @@ impl Judge {
         let Snapshot { online, roles, bans, actions, .. } = snapshot;
         let hosts = self.configuration.hosts().iter().copied();
         // a failed connection to the remote node waits for a cleanup
-        let is_optional = |host: Host| host == Host::REMOTE && !is_complete && !online.contains(&host);
+        let is_optional = |host: Host| host.is_remote() && !is_complete && !online.contains(&host);
         if hosts.clone().any(|host| online.contains(&host) == self.off.contains(&host) && !is_optional(host)) {
             return Err((Rule::Calm, format!("{online:?} are online, and {:?} have no power", self.off)));
         }
@@ -435,8 +492,11 @@ impl Judge {
             return Err((Rule::Truth, format!("the CIB has {roles:?}, not {:?}", self.activity.roles())));
         }
         self.activity.check_together(&self.configuration, bans)?;
+        // A remote node is in maintenance with the host of its connection.
+        let is_maintained =
+            |host: Host| self.maintained.contains(&host) || (host.is_remote() && !self.maintained.is_empty());
         let lacks_monitor = |place: &&Place| self.configuration.on_fail.is_some() && !self.monitored.contains(place);
-        if let Some((resource, host)) = roles.keys().find(lacks_monitor) {
+        if let Some((resource, host)) = roles.keys().filter(|(_, host)| !is_maintained(*host)).find(lacks_monitor) {
             return Err((Rule::Monitors, format!("{} is not monitored on {host:?}", resource.id())));
         }
         if is_complete {

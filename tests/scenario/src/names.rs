@@ -6,8 +6,8 @@ use crate::{
 };
 use std::fmt;
 
-/// The names of nodes. The model cluster has the first four.
-const NODES: [&str; 10] = ["n1", "n2", "n3", "remote", "n4", "n5", "n6", "n7", "n8", "far"];
+/// The names of nodes. The model cluster has the first six.
+const NODES: [&str; 12] = ["n1", "n2", "n3", "remote", "remote2", "remote3", "n4", "n5", "n6", "n7", "n8", "far"];
 
 /// A host. The constants describe the model cluster.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -16,10 +16,12 @@ pub struct Host(pub usize);
 impl Host {
     /// The members.
     pub const MEMBERS: [Host; 3] = [Host(0), Host(1), Host(2)];
-    /// The remote node.
+    /// The first remote node, and the only one on real hosts.
     pub const REMOTE: Host = Host(3);
+    /// The remote nodes and guests.
+    pub const REMOTES: [Host; 3] = [Host::REMOTE, Host(4), Host(5)];
     /// All hosts.
-    pub const ALL: [Host; 4] = [Host(0), Host(1), Host(2), Host::REMOTE];
+    pub const ALL: [Host; 6] = [Host(0), Host(1), Host(2), Host::REMOTE, Host(4), Host(5)];
 
     /// Returns the node's name.
     #[must_use]
@@ -27,10 +29,10 @@ impl Host {
         NODES[self.0]
     }
 
-    /// Returns whether it is a remote node.
+    /// Returns whether it is a remote node or a guest.
     #[must_use]
     pub fn is_remote(self) -> bool {
-        matches!(self.name(), "remote" | "far")
+        Host::REMOTES.contains(&self) || self.name() == "far"
     }
 
     /// Returns the host with a node's name.
@@ -42,7 +44,7 @@ impl Host {
     /// Returns the host's outlet at the power switch. Fence devices know no names of nodes.
     #[must_use]
     pub fn outlet(self) -> &'static str {
-        ["outlet1", "outlet2", "outlet3", "outlet4"][self.0]
+        ["outlet1", "outlet2", "outlet3", "outlet4", "outlet5", "outlet6"][self.0]
     }
 
     /// Returns the host at an outlet.
@@ -92,11 +94,15 @@ pub enum Resource {
     FirstShard,
     /// The second one.
     SecondShard,
+    /// Like [`Resource::Machine`], for the second guest.
+    SecondMachine,
+    /// The same for the third.
+    ThirdMachine,
 }
 
 impl Resource {
     /// All resources.
-    pub const ALL: [Resource; 10] = [
+    pub const ALL: [Resource; 12] = [
         Resource::Address,
         Resource::Database,
         Resource::Alone,
@@ -107,15 +113,21 @@ impl Resource {
         Resource::Unit,
         Resource::FirstShard,
         Resource::SecondShard,
+        Resource::SecondMachine,
+        Resource::ThirdMachine,
     ];
+    /// The machines in which those of [`Host::REMOTES`] run that are guests.
+    pub const MACHINES: [Resource; 3] = [Resource::Machine, Resource::SecondMachine, Resource::ThirdMachine];
     /// The instances of the unique clone.
     pub const SHARDS: [Resource; 2] = [Resource::FirstShard, Resource::SecondShard];
 
     /// Returns its id.
     #[must_use]
     pub fn id(self) -> &'static str {
-        ["address", "database", "alone", "spare", "each", "store", "machine", "unit", "shard:0", "shard:1"]
-            [self as usize]
+        [
+            "address", "database", "alone", "spare", "each", "store", "machine", "unit", "shard:0", "shard:1", "vm2",
+            "vm3",
+        ][self as usize]
     }
 
     /// Returns the id of its element in the configuration.
@@ -138,8 +150,20 @@ impl Resource {
     /// Returns the id of its group or clone, or else its own. Commands name this one, except for changes of parameters.
     #[must_use]
     pub fn top_id(self) -> &'static str {
-        ["service", "service", "alone", "spare", "everywhere", "stores", "machine", "unit", "shards", "shards"]
-            [self as usize]
+        [
+            "service",
+            "service",
+            "alone",
+            "spare",
+            "everywhere",
+            "stores",
+            "machine",
+            "unit",
+            "shards",
+            "shards",
+            "vm2",
+            "vm3",
+        ][self as usize]
     }
 
     /// Returns the XML attributes that name its agent.
@@ -154,7 +178,7 @@ impl Resource {
         match action {
             Action::Start | Action::Stop | Action::Monitor => true,
             Action::Promote | Action::Demote => self == Resource::Store,
-            Action::MigrateTo | Action::MigrateFrom => self == Resource::Machine,
+            Action::MigrateTo | Action::MigrateFrom => Resource::MACHINES.contains(&self),
             Action::Reload => self != Resource::Unit,
         }
     }
@@ -177,7 +201,7 @@ impl Syntax for Resource {
     }
 }
 
-/// A daemon. The remote node has only an executor.
+/// A daemon. A remote node has only an executor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Daemon {
     /// `corosync`

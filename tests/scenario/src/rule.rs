@@ -21,6 +21,8 @@ pub enum Rule {
     Monitors,
     /// The cluster becomes calm: all members with power are online, and the scheduler has nothing left to do.
     Calm,
+    /// An idle DC has nothing to do: it needs no unrelated event, and no `cluster-recheck-interval`, to finish its work.
+    Idle,
     /// In a calm cluster, the CIB says what runs where.
     Truth,
     /// Everything runs when nothing prevents it.

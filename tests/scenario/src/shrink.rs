@@ -24,13 +24,14 @@ fn ending_of(step: Step) -> Option<(Step, Step)> {
         Step::Run(_, Command::Maintenance(true)) => {
             Some((Step::Run(Host(0), Command::Maintenance(false)), Step::Check))
         }
-        Step::Run(_, Command::Fence(_)) | Step::Kill(..) | Step::Freeze(..) | Step::Stop(_) => {
+        Step::Run(_, Command::Fence(_)) | Step::Kill(..) | Step::Freeze(..) | Step::Stop(_) | Step::Reboot(..) => {
             Some((Step::Repair, Step::Check))
         }
         Step::Run(_, Command::Move(resource, _) | Command::Ban(resource, _)) => undo(Command::Clear(resource)),
         Step::Run(_, Command::Promote(_)) => undo(Command::Clear(Resource::Store)),
         Step::Run(_, Command::Restart(resource)) => undo(Command::Enable(resource)),
         Step::Run(_, Command::Standby(host, true)) => undo(Command::Standby(host, false)),
+        Step::Run(_, Command::NodeMaintenance(host, true)) => undo(Command::NodeMaintenance(host, false)),
         Step::Misbehave(..) | Step::Crash(_) => undo(Command::Cleanup(None)),
         _ => None,
     }

@@ -6,7 +6,7 @@ use crate::{
     pattern::Pattern,
     syntax::{self, Syntax, Text, keywords},
 };
-use std::fmt;
+use std::{fmt, time::Duration};
 
 /// A call of a tool. It may fail, for example because its host has been fenced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,7 +31,7 @@ pub enum Command {
     Disable(Resource),
     /// Deletes the `target-role`, which an interrupted restart also leaves.
     Enable(Resource),
-    /// Sets the `target-role` of the remote node's connection to `Started` (true) or `Stopped`.
+    /// Sets the `target-role` of the first remote node's connection to `Started` (true) or `Stopped`.
     Connect(bool),
     /// `crm_resource --move` for that connection.
     MoveConnection(Host),
@@ -39,6 +39,8 @@ pub enum Command {
     Standby(Host, bool),
     /// Sets the option `maintenance-mode`.
     Maintenance(bool),
+    /// Sets the node attribute `maintenance` for ever.
+    NodeMaintenance(Host, bool),
     /// Sets the parameter `generation`, which restarts the resource.
     SetGeneration(Resource, u32),
     /// Sets the parameter `note`, which reloads the resource.
@@ -74,6 +76,7 @@ keywords!(Command {
     "move-connection" => MoveConnection(host),
     "standby" => Standby(host, is_on),
     "maintenance" => Maintenance(is_on),
+    "node-maintenance" => NodeMaintenance(host, is_on),
     "set-generation" => SetGeneration(resource, value),
     "set-note" => SetNote(resource, value),
     "save-cib" => SaveCib,
@@ -133,6 +136,8 @@ pub enum Step {
     Stop(Host),
     /// Starts pacemaker on a host, if it has stopped there as requested. The simulator also does so after a fencing from the disks.
     Start(Host),
+    /// Asks `pacemaker-remoted` to stop. Its host is then away for this time, as in an orderly reboot. Only the simulator has this step.
+    Reboot(Host, Duration),
     /// Cuts a host's power. It stays off until [`Step::Boot`] or [`Step::Add`], whatever fence devices do.
     PowerOff(Host),
     /// Boots a host that [`Step::PowerOff`] has turned off, and starts its daemons.
@@ -202,6 +207,7 @@ keywords!(Step {
     "clock" => StepClock(host, seconds),
     "stop" => Stop(host),
     "start" => Start(host),
+    "reboot-remote" => Reboot(host, time),
     "power-off" => PowerOff(host),
     "boot" => Boot(host),
     "split" => Split(host),
@@ -248,6 +254,7 @@ impl Step {
             Check | CheckAll | Repair | Remove(_) | Add(..) if !is_model => {
                 Err("this step needs the model cluster; with `nodes`, use `settle` and `run`".to_owned())
             }
+            Reboot(host, _) if !host.is_remote() => Err("name a remote node or a guest".to_owned()),
             Kill(_, Daemon::Executor) | Freeze(_, Daemon::Executor) => Ok(()),
             Kill(host, _) | Freeze(host, _) | Run(host, _) | Remove(host) | Add(host, _) if host.is_remote() => {
                 Err("a remote node only has pacemaker-execd: name a member".to_owned())

@@ -225,10 +225,10 @@ fn configure(name: &str, cast: Cast) -> Configuration {
         resources: resources.into_iter().chain([Story::BYSTANDER]).collect(),
         dependencies,
         locations: locations.into_iter().chain([home(Story::BYSTANDER, cast.dc)]).collect(),
-        remote: match name {
-            "guest" => Remote::Guest,
-            _ if name.starts_with("remote-") => Remote::Node,
-            _ => Remote::None,
+        remotes: match name {
+            "guest" => vec![Remote::Guest],
+            _ if name.starts_with("remote-") => vec![Remote::Node],
+            _ => Vec::new(),
         },
         devices: match name {
             "levels" => Devices::Fallback,

@@ -22,7 +22,7 @@ const OPTIONS: [(&str, &[&str]); 17] = [
     ("join-integration-timeout", &["0", "30s"]),
     ("no-quorum-policy", &["freeze", "demote", "suicide"]),
     ("node-action-limit", &["0", "1"]),
-    ("shutdown-escalation", &["0"]),
+    ("shutdown-escalation", &["0", "2s", "10s", "60s"]),
     ("shutdown-lock", &["true"]),
     ("start-failure-is-fatal", &["false"]),
     ("stonith-action", &["off"]),
@@ -49,7 +49,7 @@ const PATIENT: Pace = Pace::in_seconds(50, 35);
 pub enum Venue {
     /// On real daemons.
     Hosts,
-    /// In the simulator, which also has a unit of systemd, all releases, slow readers, and fencing that only cuts off the disks.
+    /// In the simulator, which also has a unit of systemd, several remote nodes, guests, all releases, slow readers, and fencing that only cuts off the disks.
     Simulator,
 }
 
@@ -113,9 +113,6 @@ impl Configuration {
             has_late_failures: random.permille(500),
             ..Configuration::default()
         };
-        if random.permille(300) {
-            configuration.add_remote_node();
-        }
         if venue == Venue::Simulator {
             if random.permille(200) {
                 configuration.devices = Devices::Storage;
@@ -123,20 +120,36 @@ impl Configuration {
             configuration.release = random.choose(&[None, None, Some("2.1.7"), Some("3.0.0")]);
             configuration.read_time = random.permille(200).then(|| Duration::from_millis(random.choose(&[2, 10])));
         }
+        if random.permille(300) {
+            let count = if venue == Venue::Simulator { random.choose(&[1, 1, 2, 2, 3]) } else { 1 };
+            for _ in 0..count {
+                // A machine that is only cut off from the disks runs on, and the simulator cannot have a guest twice.
+                let may_be_guest = venue == Venue::Simulator && !configuration.has_unfencing();
+                configuration.add_remote_node(if may_be_guest && random.permille(400) {
+                    Remote::Guest
+                } else {
+                    Remote::Node
+                });
+            }
+        }
         configuration.add_obstacles(random);
         configuration
     }
 
-    fn add_remote_node(&mut self) {
-        self.remote = Remote::Node;
+    /// Adds the next remote node or guest, with a resource that prefers it.
+    fn add_remote_node(&mut self, kind: Remote) {
+        let index = self.remotes.len();
+        self.remotes.push(kind);
+        if kind == Remote::Guest && !self.resources.contains(&Resource::MACHINES[index]) {
+            self.resources.push(Resource::MACHINES[index]);
+        }
 
         // a remote node's resources outlive the loss of all members, and then only probes can find them
         self.options.retain(|(name, _)| *name != "enable-startup-probes");
-        for (resource, score) in
-            [(Resource::Spare, "50"), (Resource::Store, "-INFINITY"), (Resource::Unit, "-INFINITY")]
-        {
+        let (host, tenant) = (Host::REMOTES[index], [Resource::Spare, Resource::Alone, Resource::FirstShard][index]);
+        for (resource, score) in [(tenant, "50"), (Resource::Store, "-INFINITY"), (Resource::Unit, "-INFINITY")] {
             if self.resources.contains(&resource) {
-                self.locations.push(Location { id: resource.top_id(), role: Role::Started, host: Host::REMOTE, score });
+                self.locations.push(Location { id: resource.top_id(), role: Role::Started, host, score });
             }
         }
     }

@@ -276,7 +276,7 @@ impl Cluster {
             self.set_role(target, resource, Role::Started);
             self.judge.check_role(target, resource, Role::Started);
         }
-        self.power_guest();
+        self.power_guests();
         let is_probe = action == Action::Monitor && work.interval.is_zero();
         if resource == Resource::Store && !is_probe {
             let (name, value) =

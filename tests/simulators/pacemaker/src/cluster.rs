@@ -39,7 +39,7 @@ pub(crate) struct Cluster {
     pub(crate) processes: BTreeMap<(usize, u64), Process>,
     pub(crate) last_process: u64,
     pub(crate) agent_faults: AgentFaults,
-    /// What waits for the end of a split on the connections to the remote node, each with the index of its sender.
+    /// What waits for the end of a split on the connections to remote nodes, each with the index of its sender.
     pub(crate) held_segments: Vec<(usize, Event)>,
     /// What draws the faults, while a seed's storm lasts.
     pub(crate) storm: Option<Storm>,
@@ -55,8 +55,8 @@ pub(crate) struct Cluster {
     pub(crate) are_attribute_daemons_busy: bool,
     /// The journals of `cluster-status`, if they are judged.
     pub(crate) witnesses: Option<Witnesses>,
-    /// Whether the last transition had no actions.
-    pub(crate) was_last_plan_empty: bool,
+    /// When a scheduler has last computed a transition.
+    pub(crate) last_plan: Duration,
     pub(crate) harm: Harm,
     pub(crate) is_traced: bool,
     pub(crate) mutation: Option<Mutation>,
@@ -65,7 +65,7 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
-    /// Creates a cluster of nodes without power. A remote node comes last. `is_traced` prints all events.
+    /// Creates a cluster of nodes without power. Remote nodes come last. `is_traced` prints all events.
     pub(crate) fn new(
         seed: u64,
         nodes: Vec<Node>,
@@ -97,7 +97,7 @@ impl Cluster {
             first_device: None,
             are_attribute_daemons_busy: false,
             witnesses: None,
-            was_last_plan_empty: true,
+            last_plan: Duration::ZERO,
             harm: Harm::default(),
             is_traced,
             digest: 0,
@@ -134,7 +134,7 @@ impl Cluster {
         self.moments.push(self.queue.now);
     }
 
-    /// Returns the nodes except for a remote one.
+    /// Returns the nodes except for remote ones.
     pub(crate) fn members(&self) -> &[Node] {
         &self.nodes[..self.nodes.partition_point(|node| !node.is_remote())]
     }
@@ -189,7 +189,8 @@ impl Cluster {
     /// Carries out an event, unless it is for an earlier life of its daemon or an earlier boot of its node. All but
     /// inputs, agent exits and attribute changes count as a disturbance for the judge.
     fn handle_event(&mut self, event: Event) {
-        if !matches!(event, Event::Input(..) | Event::End(..) | Event::Change | Event::Read(..)) {
+        if !matches!(event, Event::Input(..) | Event::End(..) | Event::Change | Event::Read(..) | Event::Escalation(..))
+        {
             self.judge.record_disturbance(self.queue.now);
         }
         match event {
@@ -201,6 +202,7 @@ impl Cluster {
             Event::Boot(node) => self.boot(node),
             Event::Resume(node, boots) if self.nodes[node].boots == boots => self.resume_pacemaker(node),
             Event::Resume(..) => {}
+            Event::Escalation(node, boots) => self.record_escalation(node, boots),
             Event::Rings => {
                 let deliveries = self.network.form_rings();
                 self.queue_deliveries(deliveries);

@@ -27,6 +27,8 @@ pub(crate) enum Event {
     Boot(usize),
     /// Pacemaker is started again on a node where it was stopped.
     Resume(usize, u64),
+    /// `shutdown-escalation` has passed since a member was asked to stop, in this boot.
+    Escalation(usize, u64),
     /// Corosync forms new rings.
     Rings,
     /// A fault of a storm begins or ends.
@@ -86,14 +88,14 @@ pub(crate) enum Input {
     Exited(Part, core_pacemaker_daemon::launcher::ProcessExit),
     /// The launcher's check of this life of a daemon has had its time.
     Unanswered(Part, u64),
-    /// A controller connects to the remote node's executor.
+    /// A controller connects to a remote node's executor.
     Connect(ClientId),
     /// A controller closes that connection.
     Disconnect(ClientId),
-    /// Something on a controller's connection to the remote node.
-    Remote(ClientId, Segment),
-    /// Whether the port of the remote node was open when the controller tried it.
-    Port(bool),
+    /// Something on a controller's connection to the remote node with this index.
+    Remote(usize, ClientId, Segment),
+    /// Whether the port of that remote node was open when the controller tried it.
+    Port(usize, bool),
 }
 
 /// What a controller receives on its connection to the remote node.

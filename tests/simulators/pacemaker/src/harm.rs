@@ -1,7 +1,7 @@
 //! What a run has cost its users: lost nodes, stops and downtime.
 
 use crate::node::Node;
-use scenario::{Resource, Role};
+use scenario::{Host, Resource, Role};
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -113,8 +113,11 @@ impl Harm {
         let has_needless_fencing = self.repeated_cut_offs > other.repeated_cut_offs;
         // A restart for another reason has come before the monitor, so that no failure counts.
         let has_hidden_crash = !other.crashes.is_subset(&self.crashes);
+        // A remote node that was fenced while it rebooted stays out, so that no resource moves to it.
+        let has_lost_remote =
+            self.losses.iter().any(|(node, count)| Host(*node).is_remote() && other.losses.get(node) < Some(count));
 
-        has_needless_fencing || has_hidden_crash
+        has_needless_fencing || has_hidden_crash || has_lost_remote
     }
 
     /// Describes the first way in which this harm is greater than another.

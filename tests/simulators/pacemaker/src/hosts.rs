@@ -5,7 +5,7 @@ use crate::{
     events::{Event, Input},
     part::Part,
 };
-use scenario::{Host, Resource};
+use scenario::Host;
 use std::time::Duration;
 
 /// Time until corosync notices that a node is lost, and time until one can join.
@@ -95,10 +95,12 @@ impl Cluster {
         }
         self.trace(&format!("{} loses its power", self.nodes[node].name));
         self.harm.advance(&self.nodes, self.queue.now);
+        self.abandon_links(node);
 
         let own = &mut self.nodes[node];
         Part::CHILDREN.into_iter().chain([Part::Launcher, Part::Tools]).for_each(|part| own.end(part));
         own.has_power = false;
+        own.reboot_time = None;
         own.boots += 1;
         own.resources.clear();
         own.backup.clear();
@@ -109,21 +111,22 @@ impl Cluster {
         if !self.nodes[node].is_remote() {
             self.network.stop(node);
             self.schedule_rings_after_loss();
-            self.power_guest();
+            self.power_guests();
         }
     }
 
-    /// Gives a guest node power while its machine runs, and only then.
-    pub(crate) fn power_guest(&mut self) {
-        if !self.judge.scenario.as_ref().is_some_and(|judge| judge.configuration().has_guest()) {
-            return;
-        }
-        let guest = Host::REMOTE.0;
-        if self.members().iter().any(|node| node.resources.contains_key(&Resource::Machine)) {
-            self.nodes[guest].is_kept_off = false;
-            self.boot(guest);
-        } else {
-            self.keep_off(guest);
+    /// Boots each guest whose machine has started, and turns off those whose machines do not run.
+    pub(crate) fn power_guests(&mut self) {
+        let guests: Vec<_> = self.judge.scenario.iter().flat_map(|judge| judge.configuration().guests()).collect();
+        for (Host(guest), machine) in guests {
+            let is_running = self.members().iter().any(|node| node.resources.contains_key(&machine));
+            let was_running = !self.nodes[guest].is_kept_off;
+            if is_running && !was_running {
+                self.nodes[guest].is_kept_off = false;
+                self.boot(guest);
+            } else if was_running && !is_running {
+                self.keep_off(guest);
+            }
         }
     }
 

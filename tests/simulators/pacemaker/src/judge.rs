@@ -197,9 +197,9 @@ impl Judge {
         self.scenario.iter_mut().for_each(|judge| judge.record_step(step));
     }
 
-    /// Records that a member has, or wants, the connection to the remote node.
-    pub(crate) fn record_connection(&mut self, node: usize) {
-        self.scenario.iter_mut().for_each(|judge| judge.record_connection(Host(node)));
+    /// Records that a member has, or wants, the connection to a remote node.
+    pub(crate) fn record_connection(&mut self, remote: usize, member: usize) {
+        self.scenario.iter_mut().for_each(|judge| judge.record_connection(Host(remote), Host(member)));
     }
 
     /// Records the boot of a node.

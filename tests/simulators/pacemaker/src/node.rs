@@ -48,6 +48,8 @@ pub(crate) struct Node {
     pub(crate) is_stopped: bool,
     /// Whether a user wants pacemaker to end.
     pub(crate) is_stopping: bool,
+    /// For how long a remote node is away once its executor has ended, if it is to reboot.
+    pub(crate) reboot_time: Option<Duration>,
     pub(crate) launcher: Option<Launcher>,
     pub(crate) cib: Option<Cib>,
     pub(crate) fencer: Option<Fencer>,
@@ -103,6 +105,7 @@ impl Node {
             resources: BTreeMap::new(),
             is_stopped: false,
             is_stopping: false,
+            reboot_time: None,
             launcher: None,
             cib: None,
             fencer: None,

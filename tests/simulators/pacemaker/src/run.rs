@@ -13,7 +13,7 @@ use crate::{
     safeguards, upgrade,
 };
 use core_xml::{Document, Limits};
-use scenario::{Resource, Scenario, Venue};
+use scenario::{Resource, Scenario, Venue, WATCH};
 use std::{path::Path, time::Duration};
 
 /// Time until a new cluster must run.
@@ -206,6 +206,9 @@ fn run_phases(cluster: &mut Cluster, scenario: &Scenario) -> Result<Duration, Fl
     await_health(cluster, RECOVERY, Cluster::find_recovery_flaw)?;
     let recovery = cluster.queue.now - begin;
     cluster.run_until(cluster.queue.now + CALM)?;
+    if cluster.queue.now >= cluster.last_plan.max(cluster.judge.last_disturbance) + WATCH {
+        cluster.check_idle_dc()?;
+    }
     // a failure that had not been noticed yet may just be repaired
     await_health(cluster, REPAIR, Cluster::find_recovery_flaw)?;
     // failover must not depend on the return of the lost node

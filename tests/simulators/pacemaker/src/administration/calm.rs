@@ -5,9 +5,11 @@ use crate::{
     judge::{Flaw, Rule},
     part::Part,
 };
-use core_status::{RscFlags, RscId, Status};
-use core_xml::Document;
+use core_cib_model::values::DateTime;
+use core_status::{Input, RscFlags, RscId, Status};
+use core_xml::{Document, Version};
 use scenario::{Host, Resource, Role, Snapshot};
+use std::time::Duration;
 
 /// Returns the actions of a transition graph that run on a node.
 fn actions_in(graph: &Document) -> Vec<String> {
@@ -84,19 +86,45 @@ impl Cluster {
         }
     }
 
-    /// Has an idle DC plan again if its last transition has left work, and returns whether it did. After an empty transition, such
-    /// work means that the DC has missed an event.
-    pub(crate) fn recheck(&mut self) -> bool {
-        let Some(dc) = self.find_dc().filter(|_| !self.was_last_plan_empty) else { return false };
-        let Some(cib) = self.nodes[dc].current_cib() else { return false };
-        let snapshot = take_snapshot(self.read_status(dc, cib.clone()));
+    /// Returns whether a remote node or guest is about to reboot, or has yet to come back.
+    pub(super) fn is_remote_rebooting(&self) -> bool {
+        let mut remotes = self.nodes.iter().filter(|node| node.is_remote());
+        remotes.any(|node| node.reboot_time.is_some() || (!node.has_power && !node.is_kept_off))
+    }
 
-        let is_allowed = self.judge.scenario.as_mut().is_some_and(|judge| judge.allow_recheck(&snapshot));
-        if is_allowed {
-            self.trace(&format!("RECHECK for {:?}", snapshot.actions));
+    /// Returns values that stay the same while a cluster is quiet: the times of its last plan and disturbance, and its DC's CIB version.
+    pub(crate) fn progress(&self) -> ([Duration; 2], Option<Version>) {
+        let cib = self.find_dc().and_then(|dc| self.nodes[dc].current_cib());
+        let version = cib.map(|cib| Version::of(cib, cib.root(), Version::default()));
+        ([self.last_plan, self.judge.last_disturbance], version)
+    }
+
+    /// Checks [`scenario::Rule::Idle`] in a cluster that has been quiet.
+    pub(crate) fn check_idle_dc(&mut self) -> Result<(), Flaw> {
+        let Some(dc) = self.find_dc().filter(|_| self.find_dc_flaw().is_none()) else { return Ok(()) };
+        let Some(snapshot) = self.plan_afresh(dc, Duration::ZERO) else { return Ok(()) };
+        let Some(earlier) = self.plan_afresh(dc, self.queue.now - self.last_plan) else { return Ok(()) };
+
+        let plain = scenario::Judge::new(&scenario::Configuration::default());
+        let judge = self.judge.scenario.as_ref().unwrap_or(&plain);
+        let Err((rule, text)) = judge.check_idle(&snapshot) else { return Ok(()) };
+
+        // What only time has changed is for the DC's timer, unless the administrator has turned that off.
+        let is_new = judge.check_idle(&earlier).is_ok();
+        let has_no_timer = judge.configuration().has_option("cluster-recheck-interval", "0");
+        if judge.is_rebalancing(&snapshot) || (is_new && has_no_timer) {
             self.request_plan();
+        } else if !is_new {
+            return Err((Rule::Scenario(rule), text));
         }
-        is_allowed
+        Ok(())
+    }
+
+    /// Returns what the scheduler makes of the DC's CIB, with a clock that is set back by `age`.
+    fn plan_afresh(&self, dc: usize, age: Duration) -> Option<Snapshot> {
+        let node = &self.nodes[dc];
+        let time = DateTime::from_timestamp(self.time_of_day(dc).saturating_sub(age).as_secs().cast_signed());
+        Some(take_snapshot(Status::read(Input::new(node.current_cib()?.clone(), time, node.release))))
     }
 
     /// Returns why a cluster that was watched is not calm. `is_complete` demands that everything runs.
@@ -105,7 +133,7 @@ impl Cluster {
             return flaw;
         }
         if self.has_dead_link() {
-            return Some((Rule::Truth, "a connection leads to a former life of the remote node".to_owned()));
+            return Some((Rule::Truth, "a connection leads to a former life of a remote node".to_owned()));
         }
         let dc = self.find_dc()?;
         let Some(cib) = self.nodes[dc].current_cib() else {
@@ -115,8 +143,8 @@ impl Cluster {
         let flaw = self.judge.find_calm_flaw(&snapshot, is_complete);
 
         for (index, node) in self.nodes.iter().enumerate() {
-            if node.controller.as_ref().is_some_and(|own| own.link.is_some()) {
-                self.judge.record_connection(index);
+            for remote in node.controller.iter().flat_map(|own| own.links.keys()) {
+                self.judge.record_connection(*remote, index);
             }
         }
         flaw

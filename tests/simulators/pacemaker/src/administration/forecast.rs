@@ -29,6 +29,8 @@ pub(crate) fn run(cluster: &mut Cluster, scenario: &Scenario) -> Result<Duration
     Administrator::take_steps(cluster, &[(EXPIRY, Step::Repair), (Duration::ZERO, Step::Check)])?;
 
     let mut outlooks = predict(cluster)?;
+    // A guest has no power of its own.
+    outlooks.retain(|outlook| scenario.configuration.guests().all(|(guest, _)| guest.name() != outlook.fault.node()));
     let outlook = outlooks.swap_remove(cluster.random.below(outlooks.len() as u64) as usize);
     let host = Host::named(outlook.fault.node()).expect("a host of the scenario");
     cluster.trace(&format!("PREDICTED {outlook:?}"));
@@ -44,7 +46,7 @@ pub(crate) fn run(cluster: &mut Cluster, scenario: &Scenario) -> Result<Duration
         before.difference(&services(cluster, &unaware)).map(|(resource, _)| resource.id()).collect();
     let predicted: BTreeSet<&str> = outlook.down.iter().flat_map(|down| &down.resources).map(String::as_str).collect();
     // the check cannot know which starts will wait for the connection
-    let is_uncertain = host == Host::REMOTE && scenario.configuration.connects_for_ever() && !outlook.is_survived();
+    let is_uncertain = host.is_remote() && scenario.configuration.connects_for_ever() && !outlook.is_survived();
     // A fail count can outlive the history that tells a broken device from a restart of its fencer.
     let blames_device =
         !outlook.unfenced.is_empty() && outlook.down.iter().any(|down| down.reason.contains("has failed on"));

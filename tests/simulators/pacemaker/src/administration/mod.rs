@@ -30,13 +30,19 @@ pub(crate) fn new_cluster(seed: u64, configuration: &Configuration, corosync: Co
     let text = configuration.cib(site);
     let cib = Document::parse(&text, Limits::default()).expect("valid XML");
     let node =
-        |host: &Host| Node::new(host.name().to_owned(), (*host != Host::REMOTE).then(|| node_id(host.0)), cib.clone());
+        |host: &Host| Node::new(host.name().to_owned(), (!host.is_remote()).then(|| node_id(host.0)), cib.clone());
     let mut nodes: Vec<Node> = configuration.hosts().iter().map(node).collect();
     if let Some(release) = configuration.release {
         nodes.iter_mut().for_each(|node| node.release = release.parse().expect("a known release"));
     }
+    for (Host(guest), _) in configuration.guests() {
+        nodes[guest].is_kept_off = true;
+    }
+
+    let mut judge = scenario::Judge::new(configuration);
+    judge.expect_escalation_reports();
     let mut cluster = Cluster::new(seed, nodes, corosync, None, is_traced);
-    cluster.judge.scenario = Some(scenario::Judge::new(configuration));
+    cluster.judge.scenario = Some(judge);
     cluster.trace(&format!("{configuration:?}"));
     cluster
 }
@@ -49,7 +55,7 @@ fn part_of(daemon: Daemon) -> Option<Part> {
 
 /// Returns the index of a host's node. A cluster with more than three members has no remote node.
 fn node_of(host: Host) -> usize {
-    if host > Host::REMOTE { host.0 - 1 } else { host.0 }
+    if Host::ALL.contains(&host) { host.0 } else { host.0 - Host::REMOTES.len() }
 }
 
 /// Whoever takes the steps.
@@ -128,6 +134,7 @@ impl Administrator<'_> {
                 if let Some(node) = cluster.nodes.iter().position(|node| node.resources.contains_key(&resource)) {
                     cluster.set_role(node, resource, Role::Stopped);
                     cluster.judge.check_role(node, resource, Role::Stopped);
+                    cluster.power_guests();
                 }
             }
             Step::Kill(host, daemon) => match part_of(daemon) {
@@ -148,6 +155,7 @@ impl Administrator<'_> {
                 cluster.resume_pacemaker(node_of(host));
                 cluster.start_without_disks(node_of(host));
             }
+            Step::Reboot(host, time) => cluster.request_reboot(node_of(host), time),
             Step::PowerOff(host) => cluster.keep_off(node_of(host)),
             Step::Boot(host) => {
                 cluster.nodes[node_of(host)].is_kept_off = false;
@@ -177,7 +185,7 @@ impl Administrator<'_> {
         Ok(())
     }
 
-    /// Watches a cluster whose DC is idle, and returns why it is not calm.
+    /// Watches a cluster whose DC is idle, and returns why it is not calm. Fails if the DC has left work undone.
     pub(crate) fn watch(&mut self, is_complete: bool) -> Result<Option<Flaw>, Flaw> {
         if let flaw @ Some(_) = self.cluster.find_dc_flaw() {
             return Ok(flaw);
@@ -185,12 +193,19 @@ impl Administrator<'_> {
         if !self.tools.are_done() {
             return Ok(Some((Rule::Leader, "commands do not end".to_owned())));
         }
-        if self.cluster.recheck() {
-            return Ok(Some((Rule::Leader, "transitions leave work".to_owned())));
+        if self.cluster.is_remote_rebooting() {
+            return Ok(Some((Rule::InTime, "a remote node does not finish its reboot".to_owned())));
         }
+
+        let before = self.cluster.progress();
         self.cluster.judge.begin_watch();
         self.wait(WATCH)?;
-        Ok(self.cluster.find_calm_flaw(is_complete))
+
+        let flaw = self.cluster.find_calm_flaw(is_complete);
+        if flaw.is_some() && self.cluster.progress() == before {
+            self.cluster.check_idle_dc()?;
+        }
+        Ok(flaw)
     }
 
     /// Stops a member, turns it off and makes the cluster forget it.

@@ -114,6 +114,15 @@ fn disable(cluster: &mut Cluster, node: usize, resource: Resource) {
     modify(cluster, node, "resources", &write_top(resource, &set));
 }
 
+/// Sets a permanent attribute of a host, if the CIB knows that.
+fn set_node_attribute(cluster: &mut Cluster, node: usize, cib: Document, host: Host, name: &str, is_on: bool) {
+    let status = cluster.read_status(node, cib);
+    let Some(id) = status.nodes.find(host.name()).map(|found| &status[found].id) else { return };
+    let set = write_set("instance_attributes", &format!("nodes-{id}"), name, is_on);
+    let kind = if host.is_remote() { format!("type='remote' uname='{host:?}'") } else { String::new() };
+    modify(cluster, node, "nodes", &format!("<node id='{id}' {kind}>{set}</node>"));
+}
+
 /// Changes the constraints as `crm_resource --move` does.
 fn prefer(cluster: &mut Cluster, node: usize, id: &str, role: Role, host: Host) {
     delete(cluster, node, &format!("//rsc_location[@id='cli-ban-{id}-on-{host:?}']"));
@@ -161,7 +170,7 @@ fn delete_history(cluster: &mut Cluster, node: usize, status: &Status, id: &str,
     };
     let Some(router) = router else { return };
     let agent = match id {
-        "remote" => "class='ocf' provider='pacemaker' type='remote'",
+        _ if Host::named(id).is_some() => "class='ocf' provider='pacemaker' type='remote'",
         _ => Resource::named(id).map_or("class='stonith' type='fence_drill'", Resource::agent),
     };
     let route = if *router == target.name { String::new() } else { format!("router_node='{router}'") };
@@ -205,7 +214,7 @@ fn clean_on(
 ) {
     for id in Resource::ALL.into_iter().filter(|other| other.top_id() == resource.top_id()).map(Resource::id) {
         for on in nodes.iter().copied() {
-            let (host, is_remote) = (Some(status[on].name.clone()), status.is_remote(on));
+            let (host, is_remote) = (Some(status[on].name.clone()), status.is_guest_or_remote(on));
             let failures = Failures { host, resource: Some(id.to_owned()), is_remote, ..Failures::default() };
             cluster.send_attribute_request(node, &failures.document());
             if is_deleted(id, on) {
@@ -286,13 +295,8 @@ impl Tools {
             Command::Restart(_) => {}
             Command::Disable(resource) => disable(cluster, node, resource),
             Command::Enable(resource) => enable(cluster, node, resource),
-            Command::Standby(host, is_on) => {
-                let status = cluster.read_status(node, cib);
-                let Some(id) = status.nodes.find(host.name()).map(|found| &status[found].id) else { return };
-                let set = write_set("instance_attributes", &format!("nodes-{id}"), "standby", is_on);
-                let kind = if host == Host::REMOTE { "type='remote' uname='remote'" } else { "" };
-                modify(cluster, node, "nodes", &format!("<node id='{id}' {kind}>{set}</node>"));
-            }
+            Command::Standby(host, is_on) => set_node_attribute(cluster, node, cib, host, "standby", is_on),
+            Command::NodeMaintenance(host, is_on) => set_node_attribute(cluster, node, cib, host, "maintenance", is_on),
             Command::Maintenance(is_on) => {
                 let set = write_set("cluster_property_set", "cib-bootstrap-options", "maintenance-mode", is_on);
                 modify(cluster, node, "crm_config", &set);

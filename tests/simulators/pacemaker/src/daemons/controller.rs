@@ -1,6 +1,10 @@
 //! The controller, and the scheduler that it asks.
 
-use super::{fencer::process_id, parse_cib_reply, remote::Link};
+use super::{
+    fencer::process_id,
+    parse_cib_reply,
+    remote::{Link, index_of},
+};
 use crate::{
     Cluster,
     agents::RESOURCE_METADATA,
@@ -50,8 +54,8 @@ pub(crate) struct Controller {
     commands: VecDeque<(u32, Command)>,
     running: Option<u32>,
     fencer: Option<ClientId>,
-    /// Its connection to the remote node.
-    pub(crate) link: Option<Link>,
+    /// Its connections, by the indices of their remote nodes.
+    pub(crate) links: BTreeMap<usize, Link>,
 
     exit: Option<Exit>,
 }
@@ -106,7 +110,7 @@ impl Cluster {
             commands: VecDeque::new(),
             running: None,
             fencer: None,
-            link: None,
+            links: BTreeMap::new(),
 
             exit: None,
         });
@@ -248,9 +252,9 @@ impl Cluster {
             }
             Input::Lost(part) => self.handle_lost_daemon(node, part),
             Input::Retry => self.connect_controller_to_fencer(node),
-            Input::Remote(client, segment) => self.handle_segment(node, client, segment),
-            Input::Port(is_open) => {
-                let name = scenario::Host::REMOTE.name();
+            Input::Remote(remote, client, segment) => self.handle_segment(node, remote, client, segment),
+            Input::Port(remote, is_open) => {
+                let name = scenario::Host(remote).name();
                 self.drive_controller(node, |machine, now| machine.handle_remote_port(name, is_open, now));
             }
             Input::Stop => self.drive_controller(node, Machine::handle_stop),
@@ -317,11 +321,10 @@ impl Cluster {
                     own.cib_calls.insert(call, number);
                     self.call_cib(node, Part::Controller, client, call, &command);
                 }
-                Action::Execute { remote: Some(_), number, command } => self.execute_remotely(node, number, &command),
-                Action::Remote(_, action) => {
-                    self.judge.record_connection(node);
-                    self.carry_out_for_remote(node, &action);
+                Action::Execute { remote: Some(name), number, command } => {
+                    self.execute_remotely(node, index_of(&name), number, &command);
                 }
+                Action::Remote(name, action) => self.carry_out_for_remote(node, index_of(&name), &action),
                 Action::Execute { remote: None, number, command } => {
                     let is_leader = own.machine.is_leader();
                     self.check_transition_key(node, is_leader, &command);

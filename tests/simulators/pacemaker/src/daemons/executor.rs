@@ -151,11 +151,12 @@ impl Cluster {
             for action in actions {
                 let answer = match action {
                     Action::Reply(to, id, message) if is_remote => {
-                        self.send_to_link(to, Segment::Reply(id, Rc::new(message)));
+                        self.send_to_link(node, to, Segment::Reply(id, Rc::new(message)));
                         continue;
                     }
                     Action::Notify(to, message) if is_remote => {
-                        to.into_iter().for_each(|client| self.send_to_link(client, Segment::Event(message.clone())));
+                        to.into_iter()
+                            .for_each(|client| self.send_to_link(node, client, Segment::Event(message.clone())));
                         continue;
                     }
                     Action::Reply(to, _, message) if Some(to) == controller => (true, Rc::new(message)),
@@ -202,7 +203,7 @@ impl Cluster {
         let relay = self.nodes[node].executor.as_mut().and_then(|own| own.machine.relay());
         for action in relay.map_or_default(core_executor::Relay::take_actions) {
             match action {
-                RelayAction::Notify(to, message) => self.send_to_link(to, Segment::Event(Rc::new(message))),
+                RelayAction::Notify(to, message) => self.send_to_link(node, to, Segment::Event(Rc::new(message))),
                 RelayAction::StopListening => {
                     self.nodes[node].executor.iter_mut().for_each(|own| own.is_listening = false);
                 }

@@ -26,11 +26,6 @@ impl Cluster {
 
     /// Starts `pacemakerd`, or the executor of a remote node.
     pub(crate) fn start_pacemaker(&mut self, node: usize) {
-        // After a clean stop, a remote node is only reconnected at the next event.
-        if self.nodes[node].is_remote() && self.nodes[node].is_stopping {
-            self.request_plan();
-        }
-
         let own = &mut self.nodes[node];
         own.is_stopped = false;
         own.is_stopping = false;
@@ -45,6 +40,28 @@ impl Cluster {
             self.trace(&format!("a user stops pacemaker on {}", self.nodes[node].name));
             self.nodes[node].is_stopping = true;
             self.queue_input(None, node, part, Duration::ZERO, Input::Stop);
+
+            let limit =
+                self.judge.scenario.as_ref().and_then(|judge| judge.configuration().time_option("shutdown-escalation"));
+            if let Some(limit) = limit {
+                self.queue.add(limit, Event::Escalation(node, self.nodes[node].boots));
+            }
+        }
+    }
+
+    /// Tells the judge if a member's controller has not stopped within `shutdown-escalation`.
+    pub(crate) fn record_escalation(&mut self, node: usize, boots: u64) {
+        let own = &self.nodes[node];
+        if own.boots == boots && own.is_stopping && own.spawned.contains(&Part::Controller) {
+            self.judge.scenario.iter_mut().for_each(|judge| judge.record_escalation(scenario::Host(node)));
+        }
+    }
+
+    /// Asks the executor of a remote node to stop, if it runs. The host is then away for `time`.
+    pub(crate) fn request_reboot(&mut self, node: usize, time: Duration) {
+        if self.nodes[node].is_running(Part::Executor) && !self.nodes[node].is_stopping {
+            self.nodes[node].reboot_time = Some(time);
+            self.request_stop(node);
         }
     }
 
@@ -61,7 +78,10 @@ impl Cluster {
 
     /// Reports the end of a daemon to whoever starts it again.
     pub(super) fn report_exit(&mut self, node: usize, part: Part, exit: ProcessExit) {
-        if self.nodes[node].is_remote() && matches!(exit, ProcessExit::Code(_)) {
+        if let Some(time) = self.nodes[node].reboot_time {
+            self.cut_power(node);
+            self.queue.add(time, Event::Boot(node));
+        } else if self.nodes[node].is_remote() && matches!(exit, ProcessExit::Code(_)) {
             self.nodes[node].is_stopped = true;
         } else if part == self.nodes[node].main_part() {
             self.nodes[node].is_stopping = false;

@@ -126,7 +126,7 @@ impl Cluster {
                 let changing = agents.filter_map(|(_, process)| process.work.resource());
                 self.judge.record_executor_loss(node, own.resources.keys().copied().chain(changing));
             }
-            Part::Controller => self.close_link(node),
+            Part::Controller => self.close_links(node),
             _ => {}
         }
         self.nodes[node].end(part);
@@ -138,7 +138,7 @@ impl Cluster {
         for client in clients {
             self.queue_input(Some(part), node, client, Duration::ZERO, Input::Lost(part));
         }
-        links.into_iter().for_each(|link| self.send_to_link(link, Segment::Closed));
+        links.into_iter().for_each(|link| self.send_to_link(node, link, Segment::Closed));
         self.report_exit(node, part, exit);
     }
 

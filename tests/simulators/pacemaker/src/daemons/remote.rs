@@ -1,4 +1,4 @@
-//! TCP connections between controllers and the executor of the remote node.
+//! TCP connections between controllers and the executors of remote nodes.
 //!
 //! What is sent across a split arrives when it heals. A host without power is silent, and resets the connection once it is back.
 
@@ -11,10 +11,14 @@ use core_controller::{ConnectFailure, RemoteAction};
 use core_ipc::{ClientId, Flags};
 use core_messages::executor::Command;
 use core_xml::Document;
+use scenario::Host;
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 
 /// Time for the way between two hosts in milliseconds.
 const WAY: (u64, u64) = (0, 2);
+/// Time after which a remote node gives up the connection of a host that has lost its power. A real one needs up to 15 minutes,
+/// unless that host is back and resets the connection.
+const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A controller's end of a connection.
 #[derive(Clone)]
@@ -29,21 +33,21 @@ pub(crate) struct Link {
     unanswered: BTreeMap<i32, u32>,
 }
 
+/// Returns the index of the remote node with a name.
+pub(super) fn index_of(name: &str) -> usize {
+    Host::named(name).expect("a remote node of the model cluster").0
+}
+
 impl Cluster {
-    /// Returns the index of the remote node.
-    fn remote(&self) -> usize {
-        self.members().len()
-    }
-
-    /// Returns whether a controller has yet to notice that the other end of its connection is gone.
+    /// Returns whether a controller has yet to notice that the other end of a connection is gone.
     pub(crate) fn has_dead_link(&self) -> bool {
-        let mut links = self.members().iter().filter_map(|node| node.controller.as_ref()?.link.as_ref());
-        links.any(|link| link.is_open && link.life != self.nodes[self.remote()].life(Part::Executor))
+        let mut links = self.members().iter().filter_map(|node| node.controller.as_ref()).flat_map(|own| &own.links);
+        links.any(|(remote, link)| link.is_open && link.life != self.nodes[*remote].life(Part::Executor))
     }
 
-    /// Returns a controller's connection.
-    fn link(&mut self, node: usize) -> Option<&mut Link> {
-        self.nodes[node].controller.as_mut()?.link.as_mut()
+    /// Returns a controller's connection to a remote node.
+    fn link(&mut self, node: usize, remote: usize) -> Option<&mut Link> {
+        self.nodes[node].controller.as_mut()?.links.get_mut(&remote)
     }
 
     /// Queues an input for a daemon on the other end of a connection, in its life `life`.
@@ -66,87 +70,107 @@ impl Cluster {
 
     /// Drops what a host has yet to send, because it has lost its power. The other end still notices the end of a connection.
     pub(crate) fn drop_held_segments(&mut self, node: usize) {
-        let is_end =
-            |event: &Event| matches!(event, Event::Input(.., Input::Disconnect(_) | Input::Remote(_, Segment::Closed)));
+        let is_end = |event: &Event| {
+            matches!(event, Event::Input(.., Input::Disconnect(_) | Input::Remote(.., Segment::Closed)))
+        };
         self.held_segments.retain(|(from, event)| *from != node || is_end(event));
     }
 
-    /// Sends a segment from the remote executor to the controller with a connection, if that still runs.
-    pub(super) fn send_to_link(&mut self, client: ClientId, segment: Segment) {
+    /// Sends a segment from a remote executor to the controller with a connection, if that still runs.
+    pub(super) fn send_to_link(&mut self, remote: usize, client: ClientId, segment: Segment) {
         let has_it = |node: &usize| {
-            let link = self.nodes[*node].controller.as_ref().and_then(|own| own.link.as_ref());
+            let link = self.nodes[*node].controller.as_ref().and_then(|own| own.links.get(&remote));
             link.is_some_and(|link| link.client == client)
         };
-        if let Some(node) = (0..self.remote()).find(has_it) {
+        if let Some(node) = (0..self.members().len()).find(has_it) {
             let to = (node, Part::Controller, self.nodes[node].life(Part::Controller));
-            self.transmit(self.remote(), to, Input::Remote(client, segment));
+            self.transmit(remote, to, Input::Remote(remote, client, segment));
         }
     }
 
-    /// Carries out a controller's action for the remote node, on which no tools run.
-    pub(super) fn carry_out_for_remote(&mut self, node: usize, action: &RemoteAction) {
-        if matches!(action, RemoteAction::TryPort { .. }) {
-            let listens = self.nodes[self.remote()].executor.as_ref().is_some_and(|executor| executor.is_listening);
-            let answer = Input::Port(listens && self.reaches(node, self.remote()));
-            let life = self.nodes[node].life(Part::Controller);
-            self.queue.add(Duration::from_millis(WAY.1), Event::Input(node, Part::Controller, life, answer));
-            return;
+    /// Carries out a controller's action for a remote node, on which no tools run.
+    pub(super) fn carry_out_for_remote(&mut self, node: usize, remote: usize, action: &RemoteAction) {
+        if let RemoteAction::TryPort { timeout, .. } = action {
+            return self.try_port(node, remote, *timeout);
         }
 
+        self.judge.record_connection(remote, node);
         if matches!(action, RemoteAction::Connect { .. } | RemoteAction::Disconnect) {
-            self.close_link(node);
+            self.close_link(node, remote);
         }
-        if let (RemoteAction::Send(message), Some(link)) = (action, self.link(node)) {
+        if let (RemoteAction::Send(message), Some(link)) = (action, self.link(node, remote)) {
             link.last_id += 1;
             let request = Input::Request(link.client, link.last_id, Flags::empty(), Rc::new(message.clone()));
-            return self.send_on_link(node, request);
+            return self.send_on_link(node, remote, request);
         }
         let RemoteAction::Connect { timeout, tcp_timeout, .. } = action else { return };
-        let remote = self.remote();
         let (client, life) = (self.nodes[remote].new_client_id(), self.nodes[remote].life(Part::Executor));
         let Some(own) = &mut self.nodes[node].controller else { return };
-        own.link = Some(Link { client, life, is_open: false, last_id: 1, unanswered: BTreeMap::new() });
+        own.links.insert(remote, Link { client, life, is_open: false, last_id: 1, unanswered: BTreeMap::new() });
         let timeout = (*timeout).min(*tcp_timeout).max(Duration::from_millis(1));
-        let failure = Input::Remote(client, Segment::Timeout);
+        let failure = Input::Remote(remote, client, Segment::Timeout);
         self.queue.add(timeout, Event::Input(node, Part::Controller, self.nodes[node].life(Part::Controller), failure));
-        self.send_on_link(node, Input::Connect(client));
+        self.send_on_link(node, remote, Input::Connect(client));
     }
 
-    /// Sends an input to the remote executor. Its host resets the connection if that executor has ended.
-    fn send_on_link(&mut self, node: usize, input: Input) {
-        let remote = self.remote();
-        let Some(&mut Link { client, life, .. }) = self.link(node) else { return };
+    /// Tells a controller whether a remote node listens. A host that it cannot reach gives no answer before the `timeout`.
+    fn try_port(&mut self, node: usize, remote: usize, timeout: Duration) {
+        let is_reached = self.reaches(node, remote);
+        let is_open = is_reached && self.nodes[remote].executor.as_ref().is_some_and(|executor| executor.is_listening);
+        let delay = if is_reached { Duration::from_millis(WAY.1) } else { timeout };
+
+        let life = self.nodes[node].life(Part::Controller);
+        self.queue.add(delay, Event::Input(node, Part::Controller, life, Input::Port(remote, is_open)));
+    }
+
+    /// Sends an input to a remote executor. Its host resets the connection if that executor has ended.
+    fn send_on_link(&mut self, node: usize, remote: usize, input: Input) {
+        let Some(&mut Link { client, life, .. }) = self.link(node, remote) else { return };
         let peer = &self.nodes[remote];
         let is_accepted = |executor: &super::Executor| executor.is_listening || !matches!(input, Input::Connect(_));
         if peer.executor.as_ref().is_some_and(is_accepted) && peer.life(Part::Executor) == life {
             self.transmit(node, (remote, Part::Executor, life), input);
         } else if peer.has_power {
-            self.send_to_link(client, Segment::Closed);
+            self.send_to_link(remote, client, Segment::Closed);
         }
     }
 
-    /// Closes a controller's connection, if it has one.
-    pub(super) fn close_link(&mut self, node: usize) {
-        let Some(link) = self.nodes[node].controller.as_mut().and_then(|own| own.link.take()) else { return };
-        self.transmit(node, (self.remote(), Part::Executor, link.life), Input::Disconnect(link.client));
+    /// Lets remote nodes notice in time that the connections of a host are dead, because it loses its power.
+    pub(crate) fn abandon_links(&mut self, node: usize) {
+        for (remote, link) in self.nodes[node].controller.iter().flat_map(|own| &own.links) {
+            self.queue.add(PATIENCE, Event::Input(*remote, Part::Executor, link.life, Input::Disconnect(link.client)));
+        }
     }
 
-    /// Sends a controller's request to the remote executor. Without a connection, it fails at once.
-    pub(super) fn execute_remotely(&mut self, node: usize, number: u32, command: &Command) {
-        let Some(link) = self.link(node) else {
+    /// Closes all connections of a controller.
+    pub(super) fn close_links(&mut self, node: usize) {
+        for remote in self.members().len()..self.nodes.len() {
+            self.close_link(node, remote);
+        }
+    }
+
+    /// Closes a controller's connection to a remote node, if it has one.
+    fn close_link(&mut self, node: usize, remote: usize) {
+        let Some(link) = self.nodes[node].controller.as_mut().and_then(|own| own.links.remove(&remote)) else { return };
+        self.transmit(node, (remote, Part::Executor, link.life), Input::Disconnect(link.client));
+    }
+
+    /// Sends a controller's request to a remote executor. Without a connection, it fails at once.
+    pub(super) fn execute_remotely(&mut self, node: usize, remote: usize, number: u32, command: &Command) {
+        let Some(link) = self.link(node, remote) else {
             return self.drive_controller(node, |machine, now| machine.handle_executor_reply(number, None, now));
         };
         link.last_id += 1;
         link.unanswered.insert(link.last_id, number);
         let message: Rc<Document> = Rc::new(command.document(&link.client.0.to_string()));
         let request = Input::Request(link.client, link.last_id, Flags::CLIENT_RESPONSE, message);
-        self.send_on_link(node, request);
+        self.send_on_link(node, remote, request);
     }
 
     /// Passes what has happened on a connection to its controller.
-    pub(super) fn handle_segment(&mut self, node: usize, client: ClientId, segment: Segment) {
-        let name = scenario::Host::REMOTE.name();
-        let Some(link) = self.link(node).filter(|link| link.client == client) else { return };
+    pub(super) fn handle_segment(&mut self, node: usize, remote: usize, client: ClientId, segment: Segment) {
+        let name = Host(remote).name();
+        let Some(link) = self.link(node, remote).filter(|link| link.client == client) else { return };
         match segment {
             Segment::Reply(..) if !link.is_open => {
                 link.is_open = true;
@@ -160,14 +184,14 @@ impl Cluster {
                 self.drive_controller(node, |machine, now| machine.handle_executor_event(Some(name), &message, now));
             }
             Segment::Closed | Segment::Timeout if !link.is_open => {
-                self.close_link(node);
+                self.close_link(node, remote);
                 let failure = ConnectFailure { reason: "no answer".to_owned(), is_final: false };
                 self.drive_controller(node, |machine, now| machine.handle_remote_connected(name, Err(failure), now));
             }
             Segment::Timeout => {}
             Segment::Closed => {
                 let unanswered = std::mem::take(&mut link.unanswered);
-                self.close_link(node);
+                self.close_link(node, remote);
                 for number in unanswered.into_values() {
                     self.drive_controller(node, |machine, now| machine.handle_executor_reply(number, None, now));
                 }

@@ -41,8 +41,8 @@ impl Cluster {
         plan.status().log.notes().iter().for_each(applied::record);
 
         let graph = plan.write_graph(number);
-        self.record_connection_move(&graph);
-        self.was_last_plan_empty = graph.first_child(graph.root()).is_none();
+        self.record_connection_moves(&graph);
+        self.last_plan = self.queue.now;
         let delay = self.random_delay((2, 40));
         self.queue_input(
             Some(Part::Scheduler),
@@ -53,12 +53,14 @@ impl Cluster {
         );
     }
 
-    /// Tells the judge to which member a graph moves the remote node's connection. If that member is lost, the connection fails.
-    fn record_connection_move(&mut self, graph: &Document) {
-        let is_arrival = |action: &_| graph.attribute(*action, "operation_key") == Some("remote_migrate_from_0");
-        let arrival = graph.walk(graph.root()).nodes().find(is_arrival);
-        if let Some(Host(target)) = arrival.and_then(|action| Host::named(graph.attribute(action, "on_node")?)) {
-            self.judge.record_connection(target);
+    /// Tells the judge to which members a graph moves the connections of remote nodes. If one is lost, its connection fails.
+    fn record_connection_moves(&mut self, graph: &Document) {
+        let read_move = |action| {
+            let remote = graph.attribute(action, "operation_key")?.strip_suffix("_migrate_from_0")?;
+            Some((Host::named(remote)?, Host::named(graph.attribute(action, "on_node")?)?))
+        };
+        for (Host(remote), Host(target)) in graph.walk(graph.root()).nodes().filter_map(read_move) {
+            self.judge.record_connection(remote, target);
         }
     }
 

@@ -30,6 +30,9 @@ pub(super) fn write_command(command: Command) -> String {
         Command::Standby(host, is_on) => {
             format!("crm_attribute --node {host:?} --lifetime forever --name standby --update {is_on}")
         }
+        Command::NodeMaintenance(host, is_on) => {
+            format!("crm_attribute --node {host:?} --lifetime forever --name maintenance --update {is_on}")
+        }
         Command::Maintenance(is_on) => format!("crm_attribute --name maintenance-mode --update {is_on}"),
         Command::SetGeneration(resource, value) => set(resource, "generation", value),
         Command::SetNote(resource, value) => set(resource, "note", value),

@@ -55,8 +55,15 @@ pub(crate) fn run(
     purpose: Purpose,
     directory: &Path,
 ) -> xtask::Result<String> {
-    if scenario.configuration.has_guest() || scenario.configuration.resources().contains(&Resource::Unit) {
-        return Err("only the simulator has the model's guest and unit: use `pacemaker-sim file`".to_owned());
+    let configuration = &scenario.configuration;
+    if configuration.has_guest()
+        || configuration.remote_hosts().len() > 1
+        || configuration.resources().contains(&Resource::Unit)
+    {
+        return Err(
+            "only the simulator has the model's guests, further remote nodes and unit: use `pacemaker-sim file`"
+                .to_owned(),
+        );
     }
 
     let play = || {
@@ -189,7 +196,9 @@ impl Run<'_> {
                 watch.hosts.split(host);
                 watch.split.insert(host);
             }
-            Step::CutPath(_) | Step::BadNetwork => return Err(format!("only the simulator has `{step}`").into()),
+            Step::CutPath(_) | Step::BadNetwork | Step::Reboot(..) => {
+                return Err(format!("only the simulator has `{step}`").into());
+            }
             Step::Heal => {
                 watch.hosts.cluster.lan().heal_all();
                 watch.split.clear();
