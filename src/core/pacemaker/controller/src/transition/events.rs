@@ -233,6 +233,10 @@ impl Run {
         } else if step.is_guest_arrival {
             // The scheduler plans no probes in a guest that moves. Unlike a new connection, a moved one aborts nothing.
             self.plan_afterwards(&Cause::of(report.document, entry, context.peers), "A guest has moved", context);
+        } else if step.assumed_code.is_some() {
+            // The plan has only assumed the role. The probe may also show that the resource runs with outdated parameters.
+            let cause = Cause::of(report.document, entry, context.peers);
+            self.plan_afterwards(&cause, "The plan has assumed that", context);
         }
         self.count_failure(&outcome, node, step.is_failure_ignored, context);
     }

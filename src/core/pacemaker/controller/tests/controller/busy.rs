@@ -107,3 +107,11 @@ fn a_probe_aborts_the_transition_unless_it_finds_what_the_plan_has_assumed() {
         assert_eq!(cluster.executors.runs.len(), runs, "{code}");
     }
 }
+
+#[test]
+fn another_plan_compares_the_parameters_that_an_assumed_probe_has_recorded() {
+    let mut cluster = cluster();
+    cluster.run(&[operation("db_monitor_0", 1, "CRM_meta_op_target_rc='7' CRM_meta_op_assumed_rc='0'")]);
+    cluster.finish("db_monitor_0", 0);
+    assert_eq!(cluster.state(1), State::Planning);
+}
