@@ -84,7 +84,9 @@ impl Absences {
         let is_edited = concerns(notification, "/cib/configuration/resources");
         let entries = || results.iter().flat_map(|(_, entries)| entries);
         let overtaken = self.0.iter().filter(|(node, absence)| {
-            is_edited || entries().any(|entry| entry.origin == Origin::Executor && absence.ends_with(node, entry))
+            // Before the stop, an end would leave nobody to notice the return: the DC expects that stop, and plans no start.
+            let may_have_moved = is_edited && matches!(absence, Absence::Awaited { .. });
+            may_have_moved || entries().any(|entry| entry.origin == Origin::Executor && absence.ends_with(node, entry))
         });
 
         let overtaken: Vec<String> = overtaken.map(|(node, _)| node.clone()).collect();
