@@ -19,13 +19,13 @@ impl Manager {
 
     /// Returns the access rules of a request's user; `None` if none apply.
     pub(super) fn access(&self, context: &RequestContext<'_>) -> Option<Access> {
-        self.access_of(context.user, context.system)
+        self.access_of(context.user, &|group| context.system.host.is_in_group(context.user, group))
     }
 
     /// Returns the access rules of a user; `None` if none apply.
-    pub(super) fn access_of(&self, user: &str, system: System<'_>) -> Option<Access> {
+    pub(super) fn access_of(&self, user: &str, is_in_group: &dyn Fn(&str) -> bool) -> Option<Access> {
         let needed = self.options.access_rules && Access::is_needed_by(user);
-        needed.then(|| Access::of(self.cib.document(), user, &|group| system.host.is_in_group(user, group)))
+        needed.then(|| Access::of(self.cib.document(), user, is_in_group))
     }
 
     /// Returns whether the sender may use privileged operations. Peers always may, because their messages do not name

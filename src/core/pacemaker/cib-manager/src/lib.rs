@@ -214,6 +214,7 @@ pub struct Manager {
     /// Whether the CIB comes from this node's disk, so that it has no status of before the start.
     is_from_disk: bool,
     clients: BTreeMap<ClientId, Client>,
+    watcher_groups: watchers::KnownGroups,
     /// Length of the longest text sent to a client, in bytes.
     longest: usize,
     /// Clients by uuid, which messages contain.
@@ -248,6 +249,7 @@ impl Manager {
             longest: 0,
             setup,
             clients: BTreeMap::new(),
+            watcher_groups: watchers::KnownGroups::default(),
             by_uuid: BTreeMap::new(),
             peers: peers::Peers::default(),
             own_messages: VecDeque::new(),
@@ -413,6 +415,7 @@ impl Manager {
         );
         if let Some(user) = watchers::restricted_user(request) {
             client.restricted_user = Some(user);
+            self.watcher_groups = watchers::KnownGroups::default();
         }
         let known = event.and_then(Notification::named);
         match known {

@@ -7,7 +7,15 @@ use super::{Client, Manager, System, context::RequestContext, messages};
 use core_cib::{Access, Cib, Sight};
 use core_xml::{AttributeOrder, Document, Escapes, patched_digest};
 use messages::Notification;
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    cell::RefCell,
+    collections::{BTreeMap, BTreeSet},
+};
+
+/// Whether watchers are in groups, by user and group. The answer can come from a directory server, which must not delay each change.
+/// It holds until a restricted user subscribes.
+#[derive(Clone, Debug, Default)]
+pub(super) struct KnownGroups(RefCell<BTreeMap<[String; 2], bool>>);
 
 /// What watchers could read before a change.
 #[derive(Default)]
@@ -40,7 +48,11 @@ impl Manager {
 
     /// Evaluates a user's rules on the current CIB. `None` if none apply.
     fn reader(&self, user: &str, system: System<'_>) -> Option<Reader> {
-        let (access, cib) = (self.access_of(user, system)?, self.cib.document());
+        let is_in_group = |group: &str| {
+            let mut known = self.watcher_groups.0.borrow_mut();
+            *known.entry([user, group].map(str::to_owned)).or_insert_with(|| system.host.is_in_group(user, group))
+        };
+        let (access, cib) = (self.access_of(user, &is_in_group)?, self.cib.document());
         let sight = access.sight(cib);
         Some(Reader { reads_all: sight.covers(cib, cib.root()), access, sight })
     }

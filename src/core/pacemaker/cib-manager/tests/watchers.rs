@@ -1,11 +1,12 @@
 //! What subscribers with access rules learn of a change, and what the log does.
 
-use core_cib::{Cib, Follower, Update};
-use core_cib_manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Manager, Now, Setup, System};
+use core_cib::{Cib, CibError, Follower, Schemas, Update, Upgraded};
+use core_cib_manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Host, Manager, Now, Setup, System};
 use core_cib_model::values::DateTime;
 use core_ipc::{Flags, TEXT_MAX, decode};
 use core_types::Release;
 use core_xml::{Document, Form, Limits};
+use std::cell::Cell;
 use test_doubles::AnySchema;
 
 const ROOT: ClientId = ClientId(0);
@@ -34,6 +35,35 @@ fn text_of(cib: &Document) -> String {
     document.text(document.root(), Form::Compact)
 }
 
+/// A host that counts the questions about groups.
+#[derive(Default)]
+struct Directory(Cell<usize>);
+
+impl Schemas for Directory {
+    fn is_valid(&self, _: &Document) -> bool {
+        true
+    }
+
+    fn allows_change_origin(&self, _: &str) -> bool {
+        true
+    }
+
+    fn upgrade(&self, _: &Document, _: Option<&str>) -> Result<Option<Upgraded>, CibError> {
+        Ok(None)
+    }
+}
+
+impl Host for Directory {
+    fn is_in_group(&self, user: &str, _: &str) -> bool {
+        self.0.update(|count| count + 1);
+        user == "monitor"
+    }
+
+    fn newer_schemas(&self, than: &str) -> Document {
+        AnySchema.newer_schemas(than)
+    }
+}
+
 /// A manager with one subscriber per user. Each keeps a copy of the CIB, as `crm_mon` does.
 struct Audience {
     manager: Manager,
@@ -43,14 +73,21 @@ struct Audience {
     /// The users who had to ask for the whole CIB after the last change.
     lost: Vec<&'static str>,
     log: String,
+    host: Directory,
 }
 
 impl Audience {
     fn new() -> Audience {
         let setup = Setup { host: "n1".into(), alone: true, user: "hacluster".to_owned(), release: Release::OLDEST };
         let manager = Manager::new(Cib::new(parse(CIB)).expect("a CIB"), None, setup, &DateTime::EPOCH);
-        let mut audience =
-            Audience { manager, copies: Vec::new(), received: Vec::new(), lost: Vec::new(), log: String::new() };
+        let mut audience = Audience {
+            manager,
+            copies: Vec::new(),
+            received: Vec::new(),
+            lost: Vec::new(),
+            log: String::new(),
+            host: Directory::default(),
+        };
         for (id, user) in (0..).map(ClientId).zip(USERS) {
             let channel = Channel::Local { pid: 7, trusted: id == ROOT, buffer: 128 << 10 };
             audience
@@ -72,7 +109,7 @@ impl Audience {
     }
 
     fn send(&mut self, from: ClientId, text: &str) -> Vec<Action> {
-        let system = System { now: Now::default(), local_time: DateTime::EPOCH, time_text: "now", host: &AnySchema };
+        let system = System { now: Now::default(), local_time: DateTime::EPOCH, time_text: "now", host: &self.host };
         self.manager.receive(from, Envelope { id: 1, flags: Flags::CLIENT_RESPONSE }, parse(text), system);
         self.manager.take_actions()
     }
@@ -177,4 +214,17 @@ fn the_log_has_no_password() {
     }
     assert!(audience.log.contains("@value=****"), "{}", audience.log);
     assert!(!audience.log.contains("Zq"), "{}", audience.log);
+}
+
+#[test]
+fn a_change_does_not_wait_for_the_groups_of_watchers() {
+    let mut audience = Audience::new();
+    audience.change("create", "acls", "<acl_group id='staff'><role id='all'/></acl_group>");
+
+    let asked = audience.host.0.get();
+    let request = "<cib_command cib_op='cib_create' cib_callid='1' cib_callopt='4096' cib_section='status'>\
+        <cib_calldata><node_state id='1'/></cib_calldata></cib_command>";
+    let actions = audience.send(ROOT, request);
+    assert!(actions.iter().any(|action| matches!(action, Action::Event(ClientId(3), _))));
+    assert_eq!(audience.host.0.get(), asked);
 }
