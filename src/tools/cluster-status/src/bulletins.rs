@@ -3,10 +3,11 @@
 //! A private attribute never reaches the CIB, so it causes no transition.
 
 use crate::{
-    cibs::{ANSWER_TIMEOUT, BUFFER},
+    cibs::{self, ANSWER_TIMEOUT, BUFFER},
     journal,
 };
 use core_messages::attributes::{self, Change, Task, Values};
+use core_secrets::Quoter;
 use std::time::Duration;
 use sys_pacemaker_daemon::Connection;
 use tokio::time::sleep;
@@ -39,10 +40,16 @@ async fn exchange_on(daemon: &Connection, journal: &journal::Shared, local: &str
         let (own, peers): (Values, Values) = values.into_iter().partition(|(node, _)| node.eq_ignore_ascii_case(local));
 
         for (peer, bulletin) in peers.iter().filter(|value| !known.contains(value)) {
-            let mut stored = journal.lock();
-            let news =
-                stored.journal.read_bulletin(peer, local, bulletin.as_deref().unwrap_or_default(), journal::now());
-            stored.add(news);
+            let bulletin = bulletin.as_deref().unwrap_or_default();
+            let mut news = journal.lock().journal.read_bulletin(peer, local, bulletin, journal::now());
+            if news.iter().any(|entry| entry.fact.has_quotation()) {
+                let cib = cibs::saved();
+                let quoter = Quoter::new(&cib);
+                for entry in &mut news {
+                    entry.fact.mask_bulletin_item(&quoter);
+                }
+            }
+            journal.lock().add(news);
         }
         known = peers;
 

@@ -61,6 +61,11 @@ pub(crate) async fn write_failure() -> Option<String> {
     timeout(ANSWER_TIMEOUT, ask).await.ok()?
 }
 
+/// Returns the CIB that the CIB manager has last saved. It is empty if there is none, or if this user may not read it.
+pub(crate) fn saved() -> Document {
+    read(&Path::new(core_types::paths::CIB).join(core_cib::stored::LIVE)).unwrap_or_else(|_| Document::new("cib"))
+}
+
 /// Reads an XML file. The error is a text for users.
 pub(crate) fn read(path: &Path) -> Result<Document, String> {
     let mut document = sys_cib::read_plain(path).map_err(|error| format!("{}: {error}", path.display()))?;

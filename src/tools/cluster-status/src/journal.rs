@@ -4,6 +4,7 @@
 //! file's last change says until when the service has seen the cluster.
 
 use core_diagnosis::journal::{Damage, Entry, Fact, Journal, Millis, Sign};
+use core_secrets::Quoter;
 use std::{
     fs::{self, DirBuilder, File},
     io::{self, Read, Write},
@@ -56,8 +57,10 @@ impl StoredJournal {
     /// Reads the journal in a folder. It is empty if there is none.
     pub(crate) fn read(folder: &Path) -> StoredJournal {
         let mut stored = StoredJournal::default();
+        let cib = crate::cibs::saved();
+        let quoter = Quoter::new(&cib);
         for path in FILES.map(|name| folder.join(name)) {
-            let problem = match stored.read_file(&path) {
+            let problem = match stored.read_file(&path, &quoter) {
                 Ok(None) => continue,
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
                 Err(error) => format!("cannot be read: {error}"),
@@ -74,11 +77,11 @@ impl StoredJournal {
         stored
     }
 
-    fn read_file(&mut self, path: &Path) -> io::Result<Option<Damage>> {
+    fn read_file(&mut self, path: &Path, quoter: &Quoter<'_>) -> io::Result<Option<Damage>> {
         let (file, mut bytes) = (File::open(path)?, Vec::new());
         let changed = to_millis(file.metadata()?.modified()?);
         file.take(4 * FILE_MAX as u64).read_to_end(&mut bytes)?;
-        let damage = self.journal.read(&bytes);
+        let damage = self.journal.read_masked(&bytes, quoter);
         self.last_seen =
             Some(changed).filter(|changed| *changed > 0 && !matches!(damage, Some(Damage::NewerFormat(_))));
         Ok(damage)

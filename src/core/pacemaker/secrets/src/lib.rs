@@ -23,6 +23,6 @@ pub use known::Secrets;
 pub use quote::{Quoter, hide_in_exit_reasons, mask};
 pub use readers::{is_restricted, private_directories};
 pub use report::{Redactor, cut_at_corosync_key};
-pub use rules::{is_secret, may_hold_secret, shown};
+pub use rules::{HIDDEN, is_secret, may_hold_secret, shown};
 pub use text::{cut_at_values, hide_in_command};
 pub use xml::hide_in_xml;

@@ -39,7 +39,7 @@ impl<'a> Quoter<'a> {
     /// Returns `None` if the resource has a value in `cibsecret`, because only root could recognize that.
     #[must_use]
     pub fn quote(&self, resource: &str, message: &str) -> Option<String> {
-        let mut own = self.parameters_of(resource);
+        let mut own = self.parameters_of(resource).unwrap_or_default();
         if own.iter().any(|(_, value)| *value == SECRET) {
             return None;
         }
@@ -50,6 +50,15 @@ impl<'a> Quoter<'a> {
         });
         let foreign = self.secrets.get_or_init(|| secrets_in(self.cib)).values().map(|value| (FOREIGN, value));
         Some(replace_values(message, own.into_iter().chain(foreign), QUOTATION_MAX))
+    }
+
+    /// Does the same as [`Quoter::quote`] for a message from the time of an earlier CIB.
+    ///
+    /// Returns `None` if the resource is gone or has any credential, because the value of that time is unknown.
+    #[must_use]
+    pub fn quote_earlier(&self, resource: &str, message: &str) -> Option<String> {
+        let has_secret = self.parameters_of(resource)?.iter().any(|(name, value)| may_hold_secret(name, value));
+        if has_secret { None } else { self.quote(resource, message) }
     }
 
     /// Returns what may be shown of a history entry's exit reason. `None` if there is nothing.
@@ -66,7 +75,8 @@ impl<'a> Quoter<'a> {
     }
 
     /// Returns the names and values of all parameters that a resource can get: its own, its template's and its parents'.
-    fn parameters_of(&self, resource: &str) -> Vec<(&'a str, &'a str)> {
+    /// `None` if it is not configured.
+    fn parameters_of(&self, resource: &str) -> Option<Vec<(&'a str, &'a str)>> {
         let cib = self.cib;
         let referred = |element: Element, attribute: &str| {
             cib.attribute(element, attribute).and_then(|id| cib.with_id(id).first().copied())
@@ -75,17 +85,14 @@ impl<'a> Quoter<'a> {
 
         // Entries of the history have the same id.
         let id = resource.split(':').next().unwrap_or_default();
-        let Some(primitive) = cib.with_id(id).iter().copied().find(|element| cib.is_named(*element, "primitive"))
-        else {
-            return Vec::new();
-        };
+        let primitive = cib.with_id(id).iter().copied().find(|element| cib.is_named(*element, "primitive"))?;
         let inside = [Some(primitive), referred(primitive, "template")].into_iter().flatten();
         let inside = inside.flat_map(|holder| cib.walk(holder).nodes());
         let around = successors(cib.parent(primitive), |holder| cib.parent(*holder));
         let sets = inside.chain(around.flat_map(|holder| cib.elements(holder)));
 
         let sets = sets.filter(|set| cib.is_named(*set, "instance_attributes")).map(resolve);
-        sets.flat_map(|set| cib.elements(set)).filter_map(|pair| read_pair(cib, resolve(pair))).collect()
+        Some(sets.flat_map(|set| cib.elements(set)).filter_map(|pair| read_pair(cib, resolve(pair))).collect())
     }
 }
 

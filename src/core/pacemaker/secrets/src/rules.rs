@@ -4,7 +4,7 @@ use core_agents::SECRET;
 use std::ops::Range;
 
 /// What replaces a credential.
-pub(crate) const HIDDEN: &str = "****";
+pub const HIDDEN: &str = "****";
 /// Length in bytes from which a value is unlikely to occur in a text by chance.
 pub(crate) const DISTINCT_LENGTH: usize = 4;
 

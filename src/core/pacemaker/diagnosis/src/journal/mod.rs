@@ -15,6 +15,7 @@ mod fencing;
 mod incident;
 mod instances;
 mod interruption;
+mod masking;
 mod observation;
 mod operation;
 mod reading;
@@ -38,6 +39,7 @@ pub use sentry::{Sample, Sentry};
 
 pub(crate) use fact::shorten;
 
+use core_secrets::Quoter;
 use serde::{Deserialize, Serialize};
 
 /// The version of the stored format.
@@ -49,6 +51,19 @@ const ENTRIES_MAX: usize = 60_000;
 #[derive(Serialize, Deserialize)]
 struct Header {
     format: u32,
+}
+
+/// Any other line of a file.
+#[derive(Serialize, Deserialize)]
+struct Line<F> {
+    at: Millis,
+    fact: F,
+    /// Set for an observation. Release 0.1.0+1130 does not know that fact, but skips the line as a header and reports no damage.
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    format: Option<u32>,
+    /// Whether the fact has the words of an agent, and they were masked. Release 0.4.0 did not do that.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_masked: bool,
 }
 
 /// What is wrong with a file.
@@ -74,11 +89,8 @@ impl Entry {
     /// Returns the entry as a line of a file.
     #[must_use]
     pub fn line(&self) -> String {
-        match self.fact {
-            // Release 0.1.0+1130 does not know this fact. With a format, it skips the line as a header and reports no damage.
-            Fact::Observation(_) => line(&serde_json::json!({ "at": self.at, "fact": self.fact, "format": FORMAT })),
-            _ => line(self),
-        }
+        let format = matches!(self.fact, Fact::Observation(_)).then_some(FORMAT);
+        line(&Line { at: self.at, fact: &self.fact, format, is_masked: self.fact.has_quotation() })
     }
 }
 
@@ -91,11 +103,24 @@ impl Journal {
 
     /// Adds the entries of a file. What was lost with a damaged line becomes a gap. Returns the damage, if there is any.
     pub fn read(&mut self, file: &[u8]) -> Option<Damage> {
+        self.read_lines(file, None)
+    }
+
+    /// Does the same as [`Journal::read`] for a file in which an earlier release may have left secrets.
+    pub fn read_masked(&mut self, file: &[u8], quoter: &Quoter<'_>) -> Option<Damage> {
+        self.read_lines(file, Some(quoter))
+    }
+
+    fn read_lines(&mut self, file: &[u8], quoter: Option<&Quoter<'_>>) -> Option<Damage> {
         let (mut damaged, mut is_behind_damage) = (0, false);
         let file = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file);
         for line in file.split(|byte| *byte == b'\n').filter(|line| !line.trim_ascii().is_empty()) {
-            match serde_json::from_slice::<Entry>(line) {
-                Ok(entry) => {
+            match serde_json::from_slice::<Line<Fact>>(line) {
+                Ok(Line { at, fact, is_masked, .. }) => {
+                    let mut entry = Entry { at, fact };
+                    if let Some(quoter) = quoter.filter(|_| !is_masked) {
+                        entry.fact.mask(quoter);
+                    }
                     if std::mem::take(&mut is_behind_damage) && !matches!(entry.fact, Fact::Gap(_)) {
                         self.add(Entry { at: entry.at, fact: Fact::Gap(self.entries.last().map(|last| last.at)) });
                     }

@@ -99,6 +99,20 @@ impl Sign {
     }
 }
 
+impl Observation {
+    /// Returns whether two are the same, except for the words of an agent, which each node masks by itself.
+    fn is_same(&self, other: &Observation) -> bool {
+        let is_same_sign = match (&self.sign, &other.sign) {
+            (
+                Sign::FenceAgent { target, device, error: Some(_) },
+                Sign::FenceAgent { target: other_target, device: other_device, error: Some(_) },
+            ) => target == other_target && device == other_device,
+            (own, other) => own == other,
+        };
+        self.at == other.at && self.node == other.node && is_same_sign
+    }
+}
+
 impl Journal {
     /// Returns the observations in the order in which they were added.
     pub fn observations(&self) -> impl DoubleEndedIterator<Item = &Observation> {
@@ -185,7 +199,7 @@ impl Journal {
         items
             .map(|(at, sign)| Observation { node: Some(peer.to_owned()), at, sign })
             .filter(|new| !matches!(&new.sign, Sign::Lost(node) if !is_local(node) && self.has_seen_loss(node, new.at)))
-            .filter(|new| is_relevant(&new.sign) && !self.observations().rev().any(|known| known == new))
+            .filter(|new| is_relevant(&new.sign) && !self.observations().rev().any(|known| known.is_same(new)))
             .map(|new| Entry { at: now, fact: Fact::Observation(new) })
             .collect()
     }

@@ -7,6 +7,7 @@ mod evidence;
 mod inquiry;
 mod journal;
 mod limits;
+mod masking;
 mod mistakes;
 mod preflight;
 mod preview;
