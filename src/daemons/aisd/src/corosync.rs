@@ -16,6 +16,8 @@ const START_TIMEOUT: Duration = Duration::from_secs(60);
 const START_POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Time for which corosync's settings count as current.
 const SETTINGS_LIFETIME: Duration = Duration::from_secs(1);
+/// Default of a quorum device's `sync_timeout`, in milliseconds.
+const DEVICE_SYNC_TIMEOUT: u64 = 30_000;
 const MILLISECOND: Time = 1_000_000;
 
 /// The local corosync.
@@ -88,9 +90,20 @@ impl Corosync {
         self.map.text("system.sched_rr").is_none_or(|text| text == "yes")
     }
 
+    /// Returns the milliseconds for which a new ring may wait for the quorum device. This comes from the configuration, because
+    /// all nodes need the same lease, also those whose device does not run.
+    fn read_device_wait(&self) -> Result<u64, CsError> {
+        match self.map.value("quorum.device.model") {
+            Ok(_) => Ok(self.map.number("quorum.device.sync_timeout").unwrap_or(DEVICE_SYNC_TIMEOUT)),
+            Err(CsError::NotExist) => Ok(0),
+            Err(error) => Err(error),
+        }
+    }
+
     fn read_settings(&self) -> Result<Settings, CsError> {
         let timer = |name| self.map.number(&format!("runtime.config.totem.{name}")).ok_or(CsError::TryAgain);
-        let milliseconds = Time::try_from(timer("token")?.saturating_add(timer("consensus")?)).unwrap_or(Time::MAX);
+        let stall = timer("token")?.saturating_add(timer("consensus")?).saturating_add(self.read_device_wait()?);
+        let milliseconds = Time::try_from(stall).unwrap_or(Time::MAX);
 
         // with one expected vote, the administrator has said that the peer is down
         let votes = self.votes.as_ref().map(|votes| votes.info(0)).transpose()?;

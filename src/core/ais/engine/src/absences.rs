@@ -18,7 +18,7 @@ const REACTION_TIME: Time = SECOND;
 /// Corosync's settings.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Settings {
-    /// The time for which the loss of a node stalls the ring: `token` plus `consensus`.
+    /// The time for which the loss of a node stalls the ring: `token`, `consensus`, and a quorum device's `sync_timeout`.
     pub stall: Time,
     /// Whether each of two nodes is quorate alone, as with `two_node`.
     pub is_pair: bool,

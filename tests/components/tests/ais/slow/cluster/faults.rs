@@ -6,8 +6,10 @@ use core_ais_messages::{Change, Error, Event, Mode, Outcome, Reply, Request, TIM
 use std::path::Path;
 use std::sync::Arc;
 use std::thread;
+use std::time::Duration;
 use testkit::{
     ais::{Ais, Build},
+    pacemaker::prepare,
     waiting::wait_until,
 };
 
@@ -101,6 +103,25 @@ pub(crate) fn the_majority_wins(cluster: &Ais) {
     assert_eq!(rival, Err(Error::Timeout));
     majority.call(unlock(1)).unwrap();
     assert_eq!(neighbour.insist(&lock(4, EXCLUSIVE)), GRANTED);
+}
+
+/// After the loss of a node, Corosync delivers nothing until the device has voted. A pause stands for that wait.
+pub(crate) fn a_lock_outlasts_the_wait_for_a_quorum_device(cluster: &Ais) {
+    let host = cluster.host(0);
+    prepare(&host, "corosync-cmapctl -s quorum.device.votes u32 0").unwrap();
+    prepare(&host, "corosync-cmapctl -s quorum.device.model str net").unwrap();
+    // aisd keeps the settings for a second
+    thread::sleep(Duration::from_secs(1));
+
+    let mut holder = Session::open(cluster, 0, &[open_resource(HANDLE, "kept")]);
+    assert_eq!(holder.insist(&lock(1, EXCLUSIVE)), GRANTED);
+
+    prepare(&host, "kill -STOP $(cat /run/corosync.pid)").unwrap();
+    // without the device, the lease would be 9.9 s
+    thread::sleep(Duration::from_secs(12));
+    prepare(&host, "kill -CONT $(cat /run/corosync.pid)").unwrap();
+
+    holder.call(unlock(1)).unwrap();
 }
 
 pub(crate) fn a_power_loss_closes_handles(cluster: &mut Ais) {

@@ -53,6 +53,15 @@ fn a_lock_waits_for_pacemakers_fencing() {
 }
 
 #[test]
+fn the_lease_includes_the_wait_for_a_quorum_device() {
+    if can_run() {
+        let build = Build::for_tests();
+        let cluster = &Ais::start(1, &Corosync::Systole.program(), build.aisd());
+        faults::a_lock_outlasts_the_wait_for_a_quorum_device(cluster);
+    }
+}
+
+#[test]
 fn only_permitted_and_orderly_clients_are_served() {
     on_both_corosyncs(|corosync, build| {
         let cluster = &Ais::start(1, corosync, build.aisd());
