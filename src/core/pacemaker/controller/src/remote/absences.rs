@@ -9,6 +9,7 @@
 //! A wait lasts no longer than `cluster-recheck-interval`, and ends with anything that may bring the node back at another address.
 
 use crate::{
+    cib::descendants,
     context::Context,
     history::{Histories, HistoryEntry, Origin},
     interface::{Action, RemoteAction},
@@ -19,7 +20,8 @@ use crate::{
     timers::Timer,
     transition::Run,
 };
-use core_messages::{cib::concerns, controller::task, departure::Departure};
+use core_cib_model::patchset::Change;
+use core_messages::{cib::changes_in, controller::task, departure::Departure};
 use core_status::Task;
 use core_types::Level;
 use core_xml::Document;
@@ -75,17 +77,20 @@ impl Absences {
         schedule_try(context);
     }
 
-    /// Ends the waits that a change of the CIB has overtaken: the resources were edited, a connection starts, or a guest is restarted.
+    /// Ends the waits that a change of the CIB has overtaken: a connection is edited or starts, or a guest is restarted.
     pub(crate) fn handle_cib_change(&mut self, notification: &Document, results: &Histories, context: &mut Context) {
         if self.0.is_empty() {
             return;
         }
 
-        let is_edited = concerns(notification, "/cib/configuration/resources");
+        let changes = changes_in(notification);
+        let is_edited =
+            |id: &str| changes.as_ref().is_none_or(|all| all.iter().any(|one| edits(notification, *one, id)));
         let entries = || results.iter().flat_map(|(_, entries)| entries);
         let overtaken = self.0.iter().filter(|(node, absence)| {
             // Before the stop, an end would leave nobody to notice the return: the DC expects that stop, and plans no start.
-            let may_have_moved = is_edited && matches!(absence, Absence::Awaited { .. });
+            let may_have_moved =
+                matches!(absence, Absence::Awaited { .. }) && is_edited(absence.container().unwrap_or(node));
             may_have_moved || entries().any(|entry| entry.origin == Origin::Executor && absence.ends_with(node, entry))
         });
 
@@ -126,15 +131,30 @@ impl Absences {
 }
 
 impl Absence {
+    /// Returns the resource that runs an awaited guest. It has the guest's address.
+    fn container(&self) -> Option<&str> {
+        match self {
+            Absence::Awaited { container, .. } => container.as_deref(),
+            Absence::Announced => None,
+        }
+    }
+
     /// Returns whether a new operation makes it pointless to try the port of this `node`.
     fn ends_with(&self, node: &str, entry: &HistoryEntry) -> bool {
-        let is_container = matches!(self, Absence::Awaited { container: Some(id), .. } if id == entry.resource);
-        if is_container {
+        if self.container() == Some(entry.resource) {
             return matches!(entry.task, Task::Start | Task::Stop);
         }
 
         entry.resource == node && matches!(entry.task, Task::Start | Task::MigrateFrom)
     }
+}
+
+/// Returns whether a change in a notification creates, modifies or deletes the primitive with this id.
+fn edits(notification: &Document, change: Change, id: &str) -> bool {
+    let is_meant = |element| notification.id(element) == Some(id);
+    change.concerns("/cib/configuration/resources")
+        && (change.path.contains(&format!("/primitive[@id='{id}']"))
+            || descendants(notification, change.element(), "primitive").any(is_meant))
 }
 
 /// Returns the monotonic time at which a wait ends that begins now.

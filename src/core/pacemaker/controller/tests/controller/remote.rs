@@ -158,6 +158,15 @@ fn the_return_of_another_node_does_not_end_a_wait() {
 }
 
 #[test]
+fn an_edit_of_another_resource_does_not_end_a_wait() {
+    let mut cluster = rebooting();
+    cluster.configure("resources", "<primitive id='db' description='patched'/>");
+    cluster.configure("resources", "<primitive id='farm' class='ocf' provider='test' type='Test'/>");
+    cluster.pass_seconds(1);
+    assert!(!would_connect(&cluster));
+}
+
+#[test]
 fn a_new_dc_goes_on_waiting_for_a_node() {
     let mut cluster = rebooting();
     cluster.elect(3);
@@ -165,7 +174,7 @@ fn a_new_dc_goes_on_waiting_for_a_node() {
 }
 
 #[test]
-fn a_wait_ends_with_its_watcher_a_fencing_or_an_edit_of_the_resources() {
+fn a_wait_ends_with_its_watcher_a_fencing_or_an_edit_of_the_connection() {
     let ends: [fn(&mut Cluster); 3] = [
         |cluster| cluster.power_off(2),
         |cluster| cluster.report_fencing("far", "user", true, false),
