@@ -385,7 +385,7 @@ fn evidence_outlives_history_prevents_a_second_copy_beside_a_deleted_connection(
     open.assert_prevents("EvidenceOutlivesHistory", "web_start n1", &["web_monitor far"]);
 
     let probed = Case { doubts: open.doubts, ..shown };
-    assert_eq!(probed.run("none").0, ["far_stop n1", "web_start n1", "web_stop far"]);
+    assert_eq!(probed.run("none").0, ["far_delete n1", "far_stop n1", "web_start n1", "web_stop far"]);
 }
 
 #[test]
@@ -426,6 +426,14 @@ fn a_remote_node_that_may_lack_its_network_is_unfenced_without_a_probe_once_its_
         assert!(actions.contains(&"web_monitor far".to_owned()), "{actions:?}");
         assert!(!actions.contains(&"fence far".to_owned()), "{actions:?}");
     }
+}
+
+#[test]
+fn the_log_announces_no_stop_before_an_unfencing_in_maintenance() {
+    let case = Case { history: vec!["n1 web start 0"], doubts: String::new(), ..fenced_remote_service("fence_scsi") };
+    let announces_stop = |case: &Case| case.run("none").1.contains("Stopping web until n1 can be unfenced");
+    assert!(announces_stop(&case));
+    assert!(!announces_stop(&Case { options: "maintenance-mode=true", ..case }));
 }
 
 /// Returns a stopped service that needs a cloned file system, whose instance on n3 is busy.

@@ -48,3 +48,18 @@ pub(super) fn forget_orphan_failures(draft: &mut Draft, rsc: RscId) {
         }
     }
 }
+
+/// Schedules the cleanup of a deleted connection that only a doubt shows as open, as its history would have. Otherwise the record of
+/// its stop would outlast `crm_node --remove`, and bring the node back as unclean.
+pub(super) fn forget_unrecorded_connection(draft: &mut Draft, rsc: RscId) {
+    if !draft.status[rsc].is_connection || !draft.status[rsc].is(RscFlags::ORPHAN) {
+        return;
+    }
+
+    for node in draft.status[rsc].running_on.clone() {
+        let status = &draft.status;
+        if status.input.recorded_operations(&status[node].name, &status[rsc].id).is_empty() {
+            delete_from_executor(draft, rsc, node, false);
+        }
+    }
+}

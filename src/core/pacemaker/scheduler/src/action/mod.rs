@@ -36,6 +36,7 @@ pub(crate) fn create_all(draft: &mut Draft) -> Notifications {
     let resources = draft.status.resources.outermost().to_vec();
     if draft.status.options.stop_orphans {
         resources.iter().for_each(|rsc| cleanup::forget_orphan_failures(draft, *rsc));
+        resources.iter().for_each(|rsc| cleanup::forget_unrecorded_connection(draft, *rsc));
     }
     let mut notifications = Notifications::default();
     for rsc in resources {

@@ -85,7 +85,7 @@ impl Walker<'_> {
         if draft.status[rsc].is(RscFlags::NEEDS_UNFENCING) {
             let unfence = unfencing_of(draft, node);
             draft.link(stop, unfence, OrderFlags::INVERSE);
-            if !draft.status[node].is_unfenced() {
+            if draft.status[rsc].is(RscFlags::MANAGED) && !draft.status[node].is_unfenced() {
                 draft.status.note(Level::Error, "stop_resource", |status| {
                     format!("Stopping {} until {} can be unfenced", status[rsc].id, status[node].name)
                 });
