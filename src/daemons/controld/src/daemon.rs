@@ -79,6 +79,8 @@ pub(crate) struct Daemon {
 
 /// The empty file that the first controller after a boot creates.
 const BOOT_MARKER: &str = "controld-has-run";
+/// The empty file that a controller leaves after a clean stop, and that the next one removes.
+const STOP_MARKER: &str = "controld-has-stopped";
 
 /// Returns what the state machine has to know about this node and the cluster. Returns `None` if no UUID can be
 /// created, or the uptime is unknown.
@@ -95,6 +97,7 @@ fn settings(logger: &Logger) -> Option<Settings> {
         is_restarted: sys_pacemaker_daemon::is_respawned(),
         is_stopping: std::env::var_os(sys_pacemaker_daemon::STOPPING_VARIABLE).is_some(),
         has_run_since_boot: std::fs::File::create_new(Path::new(paths::RUNTIME).join(BOOT_MARKER)).is_err(),
+        has_stopped_cleanly: std::fs::remove_file(Path::new(paths::RUNTIME).join(STOP_MARKER)).is_ok(),
         uptime: sys_os::uptime()?,
         cores: std::thread::available_parallelism().map_or(1, |cores| u32::try_from(cores.get()).unwrap_or(1)),
         jobs_max: option("node_action_limit"),
@@ -199,6 +202,10 @@ impl Daemon {
                 spawn_local(async move { daemon.alerts.send(alert.event()).await });
             }
             Action::Reset(origin) => sys_pacemaker_daemon::reset_host(origin, self.machine.logger()),
+            Action::RecordCleanStop => {
+                // Without the file, the next controller is only more careful.
+                let _ignored = std::fs::File::create(Path::new(paths::RUNTIME).join(STOP_MARKER));
+            }
             Action::Leave(code) => self.exit.set(self.exit.get().or(Some(Exit { code, is_orderly: true }))),
             Action::Exit(code) => self.exit.set(self.exit.get().or(Some(Exit { code, is_orderly: false }))),
             Action::Log(_) => {} // the machine has logged it

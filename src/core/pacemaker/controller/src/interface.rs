@@ -34,6 +34,8 @@ pub struct Settings {
     pub is_stopping: bool,
     /// Whether another controller has run since the machine booted. Its resources may have outlived it.
     pub has_run_since_boot: bool,
+    /// Whether the last controller has ended with [`Action::RecordCleanStop`].
+    pub has_stopped_cleanly: bool,
     /// Time since the machine booted, at the controller's start.
     pub uptime: Duration,
     /// Number of processors.
@@ -151,6 +153,8 @@ pub enum Action {
     Alert(Alert),
     /// Reset the node.
     Reset(&'static str),
+    /// Tell the next controller that the DC of a partition with quorum has let this one stop.
+    RecordCleanStop,
     /// Wait for the last changes of the CIB and of attributes, leave the group, and end with this exit code.
     Leave(u8),
     /// End at once with this exit code.

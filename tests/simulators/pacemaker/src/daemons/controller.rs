@@ -358,6 +358,8 @@ impl Cluster {
                     own.exit.get_or_insert(Exit { code, deadline, was_reachable });
                 }
                 Action::Log(line) => self.log(node, Part::Controller, &line),
+                // like a file that cannot be written, which makes the next controller more careful
+                Action::RecordCleanStop => {}
                 // tools do not wait for answers, and no simulated cluster has alerts or sbd
                 Action::Respond(..) | Action::Alert(_) | Action::FindSbd => {}
             }

@@ -268,6 +268,11 @@ impl Controller {
 
     /// Enters `S_STOPPING` and ends this controller in an orderly way.
     pub(super) fn finish_stop(&mut self) {
+        let is_escalated = !self.timers.is_running(Timer::Escalation);
+        if self.parts.quorum.has_quorum() && !is_escalated {
+            self.actions.push(Action::RecordCleanStop);
+        }
+
         self.enter_state(State::Stopping, "I_STOP");
         self.step(|parts, context| parts.stop.announce_stop(&parts.executor, context));
     }

@@ -13,7 +13,7 @@ use std::cmp::Ordering;
 pub(super) enum Stage {
     /// The operation was sent.
     Sent,
-    /// The operation ran before Pacemaker stopped on the node, and only the executor's record shows it.
+    /// The operation ran before Pacemaker ended on the node without a clean stop, and only the executor's record shows it.
     LeftOver,
     /// A migration to this other node was sent.
     Leaving(NodeName),

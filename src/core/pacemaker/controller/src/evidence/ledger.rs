@@ -156,8 +156,8 @@ impl Evidence {
         self.record(&operation.node.as_str().into(), &operation.resource, fact, Source::Live);
     }
 
-    /// Records an operation that an executor has run for an earlier controller. `is_left_over` says that Pacemaker has stopped on
-    /// the node since.
+    /// Records an operation that an executor has run for an earlier controller. `is_left_over` says that Pacemaker has ended on
+    /// the node since, without a clean stop.
     pub(crate) fn record_activation(&mut self, node: &NodeName, activation: &Activation, is_left_over: bool) {
         let Some(key) = TransitionKey::parse(&activation.user_data) else { return };
         let Some(mut fact) = Fact::of_order(&Task::of(&activation.action), &key, None) else { return };

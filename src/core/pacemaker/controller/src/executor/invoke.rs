@@ -276,8 +276,10 @@ impl Executor {
                 context.decide(RemoteDecision::FinishConnecting { number, reply: reply.cloned() });
             }
             Some(Call::List(None)) => {
+                // A node that was fenced cannot stop cleanly. What such a stop leaves was unmanaged, and must not be restarted.
+                let is_left_over = !context.settings.is_restarted && !context.settings.has_stopped_cleanly;
                 for activation in reply.into_iter().flat_map(Activation::all_in) {
-                    context.evidence.record_activation(&context.own.name, &activation, !context.settings.is_restarted);
+                    context.evidence.record_activation(&context.own.name, &activation, is_left_over);
                     self.starts.add(&context.own.name, activation);
                 }
             }

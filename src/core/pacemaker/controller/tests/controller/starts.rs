@@ -4,6 +4,7 @@ use crate::{
     cluster::{ALL, Cluster, first_dc, operation},
     safety::PROBE,
 };
+use core_controller::Controller;
 use core_messages::executor::Activation;
 use core_status::Doubt;
 
@@ -93,4 +94,29 @@ fn what_outlives_a_cluster_restart_is_probed_before_the_unfencing() {
     assert!(cluster.doubts().is_empty());
 
     assert!(!may_have_survived(&crashed()));
+
+    let mut detached = reconfigured(Cluster::new());
+    detached.settings.has_run_since_boot = true;
+    detached.settings.has_stopped_cleanly = true;
+    let detached = detached.with_nodes(&ALL);
+    assert!(!may_have_survived(&detached));
+    assert!(detached.doubts().contains(&"db@n2".to_owned()));
+}
+
+#[test]
+fn only_a_stop_that_the_dc_has_granted_is_clean() {
+    for is_granted in [true, false] {
+        let mut cluster = Cluster::with_agents();
+        cluster.set_option("shutdown-escalation", "10s");
+        cluster.with(2, Controller::handle_stop);
+        cluster.run_until_idle();
+        if is_granted {
+            cluster.run(&["<crm_event id='ID' operation='do_shutdown' on_node='n2' on_node_uuid='2'/>".to_owned()]);
+        } else {
+            cluster.pass_seconds(11);
+        }
+
+        assert_eq!(cluster.stops, [(2, 0)]);
+        assert_eq!(cluster.clean_stops == [2], is_granted);
+    }
 }

@@ -77,6 +77,8 @@ pub(crate) struct Cluster {
     pub(crate) connect_timeout: Duration,
     /// The codes of all orderly exits, with their nodes.
     pub(crate) stops: Vec<(u32, u8)>,
+    /// The nodes that have recorded a clean stop.
+    pub(crate) clean_stops: Vec<u32>,
     /// The sections of the changes that the CIB manager has refused. It logs a warning for each.
     pub(crate) refused_changes: Vec<String>,
     /// The texts of all log lines, with their levels.
@@ -172,6 +174,7 @@ impl Cluster {
             ports: Vec::new(),
             connect_timeout: Duration::ZERO,
             stops: Vec::new(),
+            clean_stops: Vec::new(),
             refused_changes: Vec::new(),
             log: Vec::new(),
             transitions: 0,
@@ -283,6 +286,7 @@ impl Cluster {
                 }
                 Action::Log(line) => self.log.push((line.level, line.text)),
                 Action::Reset(_) => self.resets.push(node),
+                Action::RecordCleanStop => self.clean_stops.push(node),
                 Action::Leave(code) => self.stops.push((node, code)),
                 Action::Exit(_) => self.exits.push(node),
                 _ => {}
