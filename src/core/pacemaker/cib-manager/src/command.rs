@@ -342,7 +342,8 @@ impl Manager {
         }
         match result {
             Ok(change) => {
-                let timing = if change.lacks_epoch && !has_version { Timing::AfterEpoch } else { Timing::Now };
+                let requests_epoch = change.lacks_epoch && !has_version && self.is_in_charge_of_epoch(context);
+                let timing = if requests_epoch { Timing::AfterEpoch } else { Timing::Now };
                 if is_whole {
                     self.finish_resync(context.request, &before);
                 }

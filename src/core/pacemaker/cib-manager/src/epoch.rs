@@ -4,12 +4,13 @@
 //! Upstream does not count some changes (see [`core_cib::Change::lacks_epoch`]), and all nodes must derive the same version from
 //! a request. So the new epoch is a request of its own, which upstream's nodes perform, too.
 //!
-//! Each of our nodes sends it, because the client's node may be upstream's. It names the old epoch as its condition: only the
-//! first one takes effect, and none does on a joining node with another CIB.
+//! Only one node sends it, and each node adds 1 to its own epoch, as for any other change. A request that named an epoch could
+//! give a joining node with an old CIB the version of the newest one.
 
-use super::{Manager, context::RequestContext, messages, route::ReplyTargets};
+use super::route::{ReplyTargets, RoutingFields};
+use super::{Manager, context::RequestContext, messages};
 use core_cib::{CallOptions, Operation};
-use core_xml::{Document, XPath};
+use core_xml::Document;
 
 /// Root element of the request.
 const NAME: &str = "raise-epoch";
@@ -25,25 +26,23 @@ pub(super) struct Unanswered {
 }
 
 impl Manager {
+    /// Returns whether this node requests the epoch for a change: it has the client, or it alone has performed the change.
+    pub(super) fn is_in_charge_of_epoch(&self, change: &RequestContext<'_>) -> bool {
+        RoutingFields::of(change.request).host.is_some() || self.setup.host == change.origin
+    }
+
     /// Requests the next epoch from the nodes that have performed a change, and holds the reply back.
     pub(super) fn request_epoch(&mut self, change: &RequestContext<'_>, targets: ReplyTargets) {
-        let cib = self.cib.document();
-        let [admin_epoch, epoch] =
-            ["admin_epoch", "epoch"].map(|name| XPath::literal(cib.attribute(cib.root(), name).unwrap_or_default()));
-        let next = cib.integer(cib.root(), "epoch").unwrap_or(0).saturating_add(1);
-        let options = CallOptions::XPATH | CallOptions::QUORUM_OVERRIDE | CallOptions::DISCARD_REPLY;
-        let host = change.request.attribute(change.request.root(), messages::HOST).filter(|host| !host.is_empty());
+        let options = CallOptions::QUORUM_OVERRIDE | CallOptions::DISCARD_REPLY;
+        let host = RoutingFields::of(change.request).host;
 
-        let mut message = messages::to_peers(NAME, Operation::Modify);
+        let mut message = messages::to_peers(NAME, Operation::Bump);
         let root = message.root();
-        message.set_attribute(root, messages::SECTION, &format!("/cib[@admin_epoch={admin_epoch}][@epoch={epoch}]"));
         message.set_attribute(root, messages::CALL_OPTIONS, &options.bits().to_string());
         message.set_attribute(root, messages::CALL_ID, change.call);
         if let Some(host) = host {
             message.set_attribute(root, messages::HOST, host);
         }
-        let data = message.append_element(root, messages::CALL_DATA);
-        message.append_element_with(data, "cib", [("epoch", next.to_string().as_str())]);
         self.send_to_peers(host, message);
 
         let request = messages::without_data(change.request);

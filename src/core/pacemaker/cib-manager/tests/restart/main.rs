@@ -240,3 +240,23 @@ fn a_joining_node_with_an_old_cib_does_not_get_the_new_epoch() {
     cluster.deliver_all();
     assert!(cluster.version(2).epoch < cluster.version(0).epoch);
 }
+
+#[test]
+fn an_uncounted_change_before_the_join_leaves_the_newest_cib_the_newest() {
+    for (stale, client) in (0..NODES).flat_map(|stale| (0..NODES).map(move |client| (stale, client))) {
+        let mut cluster = Cluster::new(Release::OLDEST);
+        let current = (stale + 1) % NODES;
+        cluster.stop(stale);
+        send(&mut cluster, current, (Operation::Create, PLAIN, "resources", "<primitive id='missed'/>"));
+        cluster.deliver_all();
+
+        cluster.start(stale);
+        send(&mut cluster, client, (Operation::Modify, CREATE, "resources", "<primitive id='late'/>"));
+        cluster.deliver_all();
+        cluster.join(stale);
+        assert!(
+            file_in_memory(&cluster, current).contains("missed"),
+            "n{stale} is stale, and n{client} has the client"
+        );
+    }
+}
