@@ -15,7 +15,6 @@ static const struct change changes[] = {
 	{ "//primitive[@id='b']", NULL, cib_xpath },
 	{ "//primitive[@id='a']", "<primitive id=\"a\"/>", cib_xpath },
 	{ "//no-such", NULL, cib_xpath },
-	{ "//[", NULL, cib_xpath },
 	{ "constraints", "<constraints/>" },
 	{ "resources", NULL },
 	{ NULL, NULL },

@@ -1,7 +1,7 @@
 //! Selects a request's access rules, and refuses what only Systole refuses before other nodes learn of it.
 
 use super::{Caller, Manager, System, context::RequestContext};
-use core_cib::{Access, CallOptions, CibError, Failure, Options};
+use core_cib::{Access, CallOptions, CibError, Failure, Operation, Options};
 
 impl Manager {
     /// Returns whether the CIB enables access rules.
@@ -46,6 +46,10 @@ impl Manager {
             return Err(CibError::Denied.into());
         }
 
-        self.cib.admit(&context.change_request(None))
+        self.cib.admit(&context.change_request(None))?;
+        if context.operation == Operation::CommitTransaction {
+            self.admit_transaction(context)?;
+        }
+        Ok(())
     }
 }

@@ -2,7 +2,7 @@
 
 use super::context::RequestContext;
 use super::{Manager, messages};
-use core_cib::{Access, Cib, CibError, Operation, Versioning};
+use core_cib::{Access, Cib, CibError, Failure, Operation, Versioning};
 use core_types::Level;
 use core_xml::{Document, compare_versions};
 use std::cmp::Ordering;
@@ -11,6 +11,19 @@ use std::cmp::Ordering;
 const FIRST_FEATURE_SET: &str = "3.19.0";
 
 impl Manager {
+    /// Checks a transaction's requests before it is forwarded. Upstream's nodes would commit one that only ours abort.
+    pub(super) fn admit_transaction(&self, context: &RequestContext<'_>) -> Result<(), Failure> {
+        let message = context.request;
+        let Some(transaction) = messages::call_data(message) else { return Ok(()) };
+
+        for part in message.elements(transaction).map(|part| message.extract(part)) {
+            if let Some(operation) = part.attribute(part.root(), messages::OPERATION).and_then(Operation::named) {
+                self.cib.admit(&RequestContext::of(&part, operation, context.system).change_request(None))?;
+            }
+        }
+        Ok(())
+    }
+
     /// Performs a transaction's requests on a copy of the CIB and returns the copy. Stops at the first error.
     pub(super) fn perform_transaction(&mut self, context: &RequestContext<'_>) -> Result<Cib, CibError> {
         let message = context.request;

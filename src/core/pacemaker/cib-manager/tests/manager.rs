@@ -1,6 +1,6 @@
 //! Messages of clients: replies, notifications and writes to disk.
 
-use core_cib::{Cib, CibError};
+use core_cib::{CallOptions, Cib, CibError};
 use core_cib_manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Manager, Now, Setup, System};
 use core_cib_model::values::DateTime;
 use core_ipc::{Flags, StreamDecoder, TEXT_MAX, decode};
@@ -424,6 +424,24 @@ fn remote_clients_cannot_pose_as_nodes_or_other_users() {
 
 fn transaction(parts: &[String]) -> String {
     format!("<cib_transaction>{}</cib_transaction>", parts.concat())
+}
+
+#[test]
+fn a_deletion_fails_if_its_xpath_is_invalid_but_not_if_it_finds_nothing() {
+    let mut table = Table::new();
+    let options = (CallOptions::XPATH | CallOptions::SYNC_CALL).bits();
+
+    for (xpath, rc) in [("//no-such", 0), ("//[", -22), ("/cib[count(1)]", -22)] {
+        let deletion = command("cib_delete", options, &format!("cib_section='{xpath}'"), "");
+        let alone = table.request_text(ONE, &deletion);
+        let wrapped = table.request(ONE, "cib_commit_transact", "", &transaction(&[deletion]));
+
+        for reply in [&alone, &wrapped] {
+            assert!(reply.contains(&format!("cib_rc=\"{rc}\"")), "{xpath}: {reply}");
+        }
+        // a transaction's reply has a reason only if it was refused before it was forwarded
+        assert_eq!(wrapped.contains("of the XPath"), xpath == "//[", "{wrapped}");
+    }
 }
 
 #[test]

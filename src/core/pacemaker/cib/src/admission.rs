@@ -30,11 +30,11 @@ impl Cib {
     /// Checks a client's change before any node performs it.
     ///
     /// # Errors
-    /// The request's XPath exceeds a limit, or its data adds a [`limits::Violation`].
+    /// The request's XPath exceeds a limit or is that of a deletion and invalid, or its data adds a [`limits::Violation`].
     pub fn admit(&self, request: &Request<'_>) -> Result<(), Failure> {
         if request.options.contains(CallOptions::XPATH)
             && let Err(error) = XPath::parse(request.section.unwrap_or_default())
-            && error.is_limit()
+            && (error.is_limit() || request.operation == Operation::Delete)
         {
             return Err(Failure::refusal(error));
         }

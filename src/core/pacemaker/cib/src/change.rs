@@ -8,7 +8,7 @@ use crate::{
 };
 use core_cib_model::values::evaluate_increment;
 use core_types::{Change as Since, Release};
-use core_xml::{Document, Element, Patchset, Touched, Version, is_cib_digest};
+use core_xml::{Document, Element, Patchset, Touched, Version, XPath, is_cib_digest};
 
 /// The origin of a request, for the attributes that record the last change.
 #[derive(Clone, Copy, Debug, Default)]
@@ -521,12 +521,14 @@ impl Cib {
     }
 
     /// Modifies, replaces or deletes the first element that the request's XPath finds, or with `MULTIPLE` all. No match
-    /// is an error, except for a deletion. The root cannot be replaced or deleted.
+    /// is an error, except for a deletion with a valid XPath. The root cannot be replaced or deleted.
     fn perform_at_xpath(&mut self, request: &Request<'_>, increments: Increments) -> Result<(), Failure> {
         let multiple = request.options.contains(CallOptions::MULTIPLE);
-        let found = match self.find_xpath(request.section.unwrap_or_default()) {
-            Err(Failure { error: CibError::NotFound, .. }) if request.operation == Operation::Delete => return Ok(()),
-            found => found?,
+        let xpath = request.section.unwrap_or_default();
+        let found = if request.operation == Operation::Delete {
+            XPath::parse(xpath).and_then(|xpath| xpath.elements(&self.document)).map_err(Failure::refusal)?
+        } else {
+            self.find_xpath(xpath)?
         };
         let root = self.document.root();
         let mut outcome = Ok(());

@@ -255,7 +255,7 @@ impl Arguments {
         if self.show_access.is_some() && !self.query {
             return Err(Failure::usage("--show-access needs --query"));
         }
-        // For the CIB manager, an invalid XPath matches nothing, so the deletion would succeed.
+        // For upstream's CIB manager, an invalid XPath matches nothing, so the deletion would succeed.
         if let (Operation::Delete, Some(xpath)) = (operation, &self.xpath) {
             core_xml::XPath::parse(xpath)
                 .map_err(|error| Failure::usage(format_args!("Nothing was deleted: {error}")))?;
