@@ -91,7 +91,7 @@ fn schemas_are_not_loaded_from_the_network() {
     );
     fs::write(scratch.0.path().join("pacemaker-1.1.rng"), include).expect("a file");
     let schemas = Folder::open(scratch.0.path()).expect("a folder");
-    assert!(schemas.is_valid(&parse(CIB)), "without a decision, a document counts as valid");
+    assert!(!schemas.is_valid(&parse(CIB)), "without a decision, no document counts as valid");
     let messages: Vec<String> = schemas.take_messages().into_iter().map(|message| message.text).collect();
     assert!(messages.iter().any(|text| text.contains("network")), "{messages:?}");
     assert!(server.accept().is_err(), "libxml2 connected to the server");
