@@ -4,6 +4,7 @@ use crate::system::log;
 use core_ais_engine::{Fencing, Server};
 use core_ais_messages::Time;
 use core_cib_model::options::resolve_new_names;
+use core_cib_model::status::names::NODE_STATES;
 use core_cib_model::values::parse_boolean;
 use core_types::Level;
 use nix::errno::Errno;
@@ -104,7 +105,7 @@ fn inquire(nodes: &[u32]) -> Result<Vec<(u32, Fencing)>, Unanswered> {
     let mut answers = Vec::new();
     for node in nodes {
         // A fencing first enters the history, and then ends the node's expected membership. So read in the other order.
-        let state = cib.search(&format!("/cib/status/node_state[@id='{node}']"))?;
+        let state = cib.search(&format!("{NODE_STATES}[@id='{node}']"))?;
         let attribute = |name| state.as_ref().and_then(|state| state.attribute(state.root(), name));
         let is_expected = is_enabled && attribute("expected") == Some("member");
 

@@ -199,5 +199,5 @@ fn the_advised_command_brings_a_node_its_missing_secrets() {
     let Some(host) = host() else { return };
     let follow = include_str!("../../../system/src/status/advice/follow.sh");
     let found = shell(&host, &format!("{CIB}{follow}scripts={SCRIPTS}\n{}", include_str!("scripts/scripts-advice.sh")));
-    assert_eq!(found.stdout, "= 0\n= 0\n", "{}", found.stderr);
+    assert_eq!(found.stdout, "= 0\n= 0\nnew\n= 0\n", "{}", found.stderr);
 }

@@ -69,24 +69,30 @@ impl Ais {
     /// Starts both daemons on all hosts, and waits until they form one quorate cluster.
     #[must_use]
     pub fn start(hosts: usize, corosync: &Path, aisd: &Path) -> Ais {
-        Ais::on(NETWORK, hosts, corosync, aisd)
+        Ais::on(NETWORK, "", hosts, corosync, aisd)
     }
 
     /// Like [`Ais::start`], with a token timeout that even an overloaded machine does not exceed. Only faults then break a ring.
     #[must_use]
     pub fn start_patient(hosts: usize, corosync: &Path, aisd: &Path) -> Ais {
-        Ais::on(NetworkSettings { token: 12_000, ..NETWORK }, hosts, corosync, aisd)
+        Ais::on(NetworkSettings { token: 12_000, ..NETWORK }, "", hosts, corosync, aisd)
+    }
+
+    /// Like [`Ais::start`], for two hosts of which each keeps its quorum alone.
+    #[must_use]
+    pub fn start_pair(corosync: &Path, aisd: &Path) -> Ais {
+        Ais::on(NETWORK, crate::cluster::conf::TWO_NODES, 2, corosync, aisd)
     }
 
     /// Like [`Ais::start`], on the kernel's bridges and in real time: fast, but without network faults.
     #[must_use]
     pub fn start_bridged(hosts: usize, corosync: &Path, aisd: &Path) -> Ais {
-        Ais::on(NetworkSettings { is_bridged: true, ..NETWORK }, hosts, corosync, aisd)
+        Ais::on(NetworkSettings { is_bridged: true, ..NETWORK }, "", hosts, corosync, aisd)
     }
 
-    fn on(network: NetworkSettings, count: usize, corosync: &Path, aisd: &Path) -> Ais {
+    fn on(network: NetworkSettings, quorum: &str, count: usize, corosync: &Path, aisd: &Path) -> Ais {
         let (folder, build) = (Folder::new("ais-cluster"), Build { daemon: corosync.to_owned(), ..Build::debian() });
-        let mut hosts = Cluster::start(&vec![build; count], network, "", &folder.0).expect("virtual hosts");
+        let mut hosts = Cluster::start(&vec![build; count], network, quorum, &folder.0).expect("virtual hosts");
         // Debian's corosync can spin under load, and two of them in real time then leave other tests no processor
         if !network.is_bridged {
             hosts
@@ -103,6 +109,13 @@ impl Ais {
     #[must_use]
     pub fn host(&self, host: usize) -> Host {
         self.hosts.host(host).expect("a running host")
+    }
+
+    /// Returns the file with the output of the first program on a host, which is aisd.
+    #[must_use]
+    pub fn log_of_aisd(&self, host: usize) -> PathBuf {
+        let (_, name) = self.logs.iter().find(|(on, _)| *on == host).expect("aisd has been started");
+        self.hosts.log_path(host, name)
     }
 
     /// Waits until a host's corosync counts the votes of all members. Then starts aisd, and waits until it accepts clients.

@@ -155,7 +155,7 @@ impl Absences {
         } else if self.is_half_of_pair() {
             Output::Warning(format!(
                 "No locks are granted, because node {node} may still run and nothing fences it; \
-                 if it is down, run 'corosync-quorumtool -e 1'"
+                 if it is down, run: corosync-quorumtool -e 1"
             ))
         } else {
             Output::Notice(format!("Node {node} keeps its locks until its lease has run out"))

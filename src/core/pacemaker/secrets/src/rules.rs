@@ -1,6 +1,7 @@
 //! Which parameters and attributes are credentials, and which parts of a text have the form of one.
 
 use core_agents::SECRET;
+use core_cib_model::status::names::{OPERATION_KEY, TRANSITION_KEY};
 use std::ops::Range;
 
 /// What replaces a credential.
@@ -18,7 +19,7 @@ const HARMLESS_WORDS: [&str; 8] =
 /// Beginnings of the node attributes that are named after a resource, and have a number as their value.
 const RESOURCE_ATTRIBUTES: [&str; 3] = ["master-", "fail-count-", "last-failure-"];
 /// Names under which Pacemaker itself logs and stores the keys of operations and transitions.
-const OWN_KEYS: [&str; 5] = ["key", "op_key", "operation_key", "transition-key", "transition_key"];
+const OWN_KEYS: [&str; 5] = ["key", "op_key", OPERATION_KEY, TRANSITION_KEY, "transition_key"];
 /// Values that only switch something on or off.
 const SWITCHES: [&str; 9] = ["0", "1", "true", "false", "yes", "no", "on", "off", "none"];
 

@@ -15,3 +15,11 @@ run check_on_n2
 rm /run/n2/lrm/secrets/db/passwd.sign
 follow 'on this node: run "' 'cibsecret sync' check_on_n2
 run check_on_n2
+
+mkdir /run/as-n2
+printf '#!/bin/sh\necho n2\n' > /run/as-n2/crm_node; chmod +x /run/as-n2/crm_node
+get_on_n2() { PATH=/run/as-n2:$PATH ssh n2 'cibsecret get db passwd'; }
+
+PATH=/run/down:$PATH cibsecret set db passwd new
+follow 'has missed a new value: run "' 'cibsecret sync' get_on_n2
+run get_on_n2

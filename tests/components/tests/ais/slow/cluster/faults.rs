@@ -3,6 +3,7 @@
 use crate::slow::cluster::session::{Session, compile};
 use ais_sim::requests::*;
 use core_ais_messages::{Change, Error, Event, Mode, Outcome, Reply, Request, TIME_END, ckpt, clm, lck};
+use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 use std::thread;
@@ -158,4 +159,22 @@ pub(crate) fn a_joiner_gets_16_mb_while_writers_go_on(cluster: &mut Ais) {
         "the joiner has all sections",
         || matches!(joiner.call(query(ckpt::Query::Status)), Ok(Reply::Checkpoint(status)) if status.sections as usize == 1 + written),
     );
+}
+
+/// Without fencing, the survivor of a pair cannot know that the holder is down.
+pub(crate) fn the_survivor_of_a_pair_grants_locks_after_the_advised_command(cluster: &mut Ais) {
+    let [mut holder, mut waiter] = [0, 1].map(|host| Session::open(cluster, host, &[open_resource(HANDLE, "disk")]));
+    assert_eq!(holder.insist(&lock(1, EXCLUSIVE)), GRANTED);
+    cluster.hosts.power_off(0);
+
+    let log = cluster.log_of_aisd(1);
+    wait_until("aisd gives its advice", || {
+        fs::read_to_string(&log).is_ok_and(|text| text.contains("nothing fences it"))
+    });
+    assert_ne!(waiter.call(lock(1, EXCLUSIVE)), GRANTED);
+
+    let functions = include_str!("../../../../../system/src/status/advice/follow.sh");
+    let script = format!("{functions}log={}\n{}", log.display(), include_str!("follow-advice.sh"));
+    prepare(&cluster.host(1), &script).unwrap();
+    wait_until("the waiter has the lock", || waiter.call(lock(1, EXCLUSIVE)) == GRANTED);
 }

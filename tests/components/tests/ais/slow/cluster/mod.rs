@@ -53,6 +53,14 @@ fn a_lock_waits_for_pacemakers_fencing() {
 }
 
 #[test]
+fn a_pair_without_fencing_waits_for_its_administrator() {
+    on_both_corosyncs(|corosync, build| {
+        let cluster = &mut Ais::start_pair(corosync, build.aisd());
+        faults::the_survivor_of_a_pair_grants_locks_after_the_advised_command(cluster);
+    });
+}
+
+#[test]
 fn the_lease_includes_the_wait_for_a_quorum_device() {
     if can_run() {
         let build = Build::for_tests();
