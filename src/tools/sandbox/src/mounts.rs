@@ -72,7 +72,7 @@ impl MountTable {
     /// Returns the mount in which a path without symbolic links lies.
     pub(crate) fn find_holder(&self, path: &Path) -> Option<&Mount> {
         let on_path: Vec<&Mount> = self.0.iter().filter(|mount| path.starts_with(&mount.place)).collect();
-        let is_child = |mount: &Mount, parent: &Mount| mount.parent == parent.id && mount.id != parent.id;
+        let is_child = |mount: &Mount, parent: &Mount| mount.parent == parent.id && !std::ptr::eq(mount, parent);
         let mut holder = *on_path.iter().find(|mount| !on_path.iter().any(|parent| is_child(mount, parent)))?;
 
         // Of a mount's children, the one that the path meets first covers the others.

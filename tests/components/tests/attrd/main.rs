@@ -107,7 +107,7 @@ fn the_connection_for_alerts_reads_its_events() {
     prepare(&node.host, alert).expect("an alert");
 
     let this = std::env::current_exe().expect("this program");
-    let busy = node.host.command(&this.display().to_string()).args(child_arguments("the_busy_client")).output();
+    let busy = node.host.command(this.display().to_string()).args(child_arguments("the_busy_client")).output();
     assert!(busy.as_ref().expect("nsenter runs").status.success(), "{busy:?}");
 
     let evictions = shell(&node.host, "grep \"Evicting client with process ID $(pidof pacemaker-attrd) \" /run/log");

@@ -177,11 +177,11 @@ fn a_report_takes_upstreams_options_and_finds_configured_logs() {
 #[test]
 fn a_report_and_scrubbed_files_lose_secrets_that_nothing_marks() {
     let Some(host) = report_host() else { return };
-    let script = r#"cd /run; mkdir -p /var/lib/pacemaker/lrm/secrets/db; echo stored-word > /var/lib/pacemaker/lrm/secrets/db/login
+    let script = "cd /run; mkdir -p /var/lib/pacemaker/lrm/secrets/db; echo stored-word > /var/lib/pacemaker/lrm/secrets/db/login
         echo 'agent: very secret and stored-word were refused' > agent.log
         $0 -S -d -M -l agent.log -f '1 hour ago' report > said; cat report/n1/agent.log
         gzip -k agent.log; $0 --scrub agent.log.gz && echo 'a compressed file has kept its secrets'
-        $0 --scrub agent.log; cat agent.log"#;
+        $0 --scrub agent.log; cat agent.log";
     let found = shell(&host, &format!("{CIB}{}", script.replace("$0", &format!("{SCRIPTS}/crm_report"))));
     assert_eq!(found.stdout, "agent: **** and **** were refused\n".repeat(2), "{}", found.stderr);
 }
