@@ -24,6 +24,7 @@ if [ "$CONFINED" ]; then
     umount -n -l /run
   fi
   # Root may write to these in any namespace.
+  # shellcheck disable=SC2044 # the kernel's names have no spaces
   for setting in $(find /proc/[!0-9]* -maxdepth 0 -type d -o -type f -perm /222); do
     mount -n --bind -o ro $setting $setting
   done
