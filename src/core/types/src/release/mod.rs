@@ -94,7 +94,7 @@ const fn known(version: [u16; 3], feature_set: [u16; 3]) -> Release {
 
 impl Release {
     /// All releases that Systole knows, the oldest first.
-    pub const KNOWN: [Release; 11] = [
+    pub const KNOWN: [Release; 12] = [
         known([2, 1, 5], [3, 16, 1]),
         known([2, 1, 6], [3, 17, 4]),
         known([2, 1, 7], [3, 19, 0]),
@@ -106,6 +106,7 @@ impl Release {
         known([3, 0, 1], [3, 20, 1]),
         known([3, 0, 2], [3, 20, 5]),
         known([3, 0, 3], [3, 20, 5]),
+        known([3, 0, 4], [3, 20, 5]),
     ];
 
     /// 2.1.5, the release of Debian 12.
