@@ -163,6 +163,30 @@ changes! {
     OldOptionsAreUnlisted: [3, 0, 0];
     /// A duration without a length, such as `PT` or `PT0S`, is invalid.
     EmptyDurationsAreInvalid: [3, 0, 0];
+    /// Dates before the year 1 are invalid.
+    YearsArePositive: [2, 1, 9];
+    /// A year alone is a date, and means its first day.
+    YearsAreDates: [3, 0, 4];
+    /// The first day and the first year of an interval count. In earlier releases, `P1D` means 0 seconds.
+    IntervalsCountAllDays: [3, 0, 4];
+    /// In a request to the CIB, an XPath that selects an attribute or a comment no longer means its element.
+    XPathsSelectAttributes: [3, 0, 1];
+    /// A replacement may select the whole CIB with an XPath.
+    XPathsReplaceRoot: [3, 0, 4];
+    /// A version in a patch needs all three parts. A patch for a later version fails like any other that does not fit.
+    PatchVersionsAreStrict: [3, 0, 2];
+    /// `cibadmin --update-status` has a client name of its own, whose changes do not make the nodes join again.
+    StatusEditorIsTrusted: [3, 0, 3];
+    /// `crm_resource` has new words for wrong command lines, and `--fail` only pretends with a file.
+    ResourceToolChecksOptions: [3, 0, 1];
+    /// `stonith_admin` refuses a timeout that is negative or too long.
+    FenceToolChecksTimeout: [3, 0, 1];
+    /// Each word in a list of node types must be a whole type.
+    NodeTypesAreWholeWords: [3, 0, 2];
+    /// `crm_verify` no longer calls a configuration invalid that only has warnings.
+    WarningsNeedAttention: [3, 0, 2];
+    /// `crm_shadow --diff` has words for a missing digest.
+    MissingDigestIsNamed: [3, 0, 2];
 
     // the scheduler: fixes for all releases, see `Change::is_for_all`
 
@@ -308,6 +332,10 @@ changes! {
     NewExitWords: [3, 0, 0];
     /// A simulation records the node of each result, and an infinite fail count after a fatal failure.
     SimulationsRecordAsControllers: [3, 0, 0];
+    /// The list of capacities leaves out the nodes of bundles.
+    BundleNodesShowNoCapacity: [3, 0, 1];
+    /// A bundle is not unique if its `control-port` leaves room for only one replica on a host.
+    ControlPortEndsUniqueness: [3, 0, 4];
 }
 
 impl Change {
