@@ -27,7 +27,7 @@ pub fn change(cib: &mut Cib, command: &Command) -> Result<Option<Document>, CibE
 /// Returns the answer to a query, or `None` if it finds nothing.
 #[must_use]
 pub fn query(cib: &Cib, command: &Command) -> Option<Document> {
-    match cib.query(command.section.as_deref(), command.options).ok()? {
+    match cib.query(command.section.as_deref(), command.options, core_types::Release::OLDEST).ok()? {
         Answer::Element(node) => Some(cib.document().extract(node)),
         Answer::Made(document) => Some(document),
     }

@@ -9,7 +9,7 @@ use core_messages::{
     results::Code,
 };
 use core_status::{Input, Status};
-use core_types::Release;
+use core_types::{Change, Release};
 use core_xml::Document;
 use pacemaker_client::{
     Error, Log, RequestError,
@@ -120,9 +120,12 @@ impl Cib {
             new.remove_attribute(resource, name);
             let Some(mut patch) = core_cib::difference(&old, new, Checks::None, release) else { return Ok(()) };
 
-            let epochs = ["admin_epoch", "epoch"].map(|name| Some((name, old.attribute(old.root(), name)?)));
+            // Without `num_updates`, changes of the status are no conflict. But upstream's later releases refuse such a patch.
+            let count = if release.has(Change::PatchVersionsAreStrict) { 3 } else { 2 };
+            let parts = ["admin_epoch", "epoch", "num_updates"].into_iter().take(count);
+            let source = parts.filter_map(|name| Some((name, old.attribute(old.root(), name)?)));
             let version = patch.append_element(patch.root(), "version");
-            patch.append_element_with(version, "source", epochs.into_iter().flatten());
+            patch.append_element_with(version, "source", source);
             let command = Command::new(Operation::ApplyPatch, CallOptions::SYNC_CALL);
             self.perform(Command { data: Some(patch), ..command }).map(drop)
         })

@@ -9,7 +9,7 @@ use core_cib::{Checks, difference, patch_lines_for};
 use core_messages::{cib::Operation, exit};
 use core_status::Markup;
 use core_types::{
-    Change::{CibToolsNameThemselves, ShadowResetNeedsForce},
+    Change::{CibToolsNameThemselves, MissingDigestIsNamed, ShadowResetNeedsForce},
     Release, paths,
     text::{from_bytes, to_path},
 };
@@ -208,10 +208,7 @@ impl Arguments {
         match &content {
             Some(content) if self.display => output.document("content", content),
             Some(patchset) if output.is_xml() => output.document("xml-patchset", patchset),
-            Some(patchset) => patch_lines_for(patchset, "cib_perform_op", true)
-                .iter()
-                .filter(|line| !line.contains("Local-only Change"))
-                .for_each(|line| output.line(line)),
+            Some(patchset) => show_patch(patchset, shadow.release, output),
             None if self.diff => {}
             None => output.line(file.as_ref().unwrap_or(&shadow.name)),
         }
@@ -323,5 +320,16 @@ impl Shadow {
             exit::SYSTEM_FILE,
             format_args!("Could not invoke EDITOR ({editor} {}): {error}", self.path.display()),
         ))
+    }
+}
+
+/// Shows a patchset as the log does.
+fn show_patch(patchset: &Document, release: Release, output: &mut Output) {
+    for line in patch_lines_for(patchset, "cib_perform_op", true) {
+        if line.starts_with("Diff: +++") && release.has(MissingDigestIsNamed) {
+            output.line(line.replace("(null)", "(no digest)"));
+        } else if !line.contains("Local-only Change") {
+            output.line(line);
+        }
     }
 }

@@ -7,7 +7,11 @@ use crate::{
 use clap::Args;
 use core_log::level_name;
 use core_messages::exit;
-use core_types::{Change::VerifyListsProblems, Level, LogLine, Release, text::to_path};
+use core_types::{
+    Change::{VerifyListsProblems, WarningsNeedAttention},
+    Level, LogLine, Release,
+    text::to_path,
+};
 use pacemaker_admin::verify::{INVALID, problems_in, slips_in};
 
 /// Checks a whole CIB. Exits with 78 if it has errors or warnings; -V shows the errors, -VV also the warnings
@@ -72,7 +76,11 @@ impl Tool for Arguments {
         let has_errors = problems.iter().any(|line| line.level == Level::Error);
         output.verbosity = output.verbosity.saturating_sub(self.quiet.into());
         output.is_quiet = self.quiet;
-        (if is_new { report } else { log })(&problems, has_errors, output);
+        if is_new {
+            report(&problems, has_errors, output, release);
+        } else {
+            log(&problems, has_errors, output);
+        }
         Err(Failure::silent(exit::CONFIGURATION))
     }
 }
@@ -96,17 +104,20 @@ fn log(problems: &[LogLine], has_errors: bool, output: &mut Output) {
 }
 
 /// Shows problems as errors of the output.
-fn report(problems: &[LogLine], has_errors: bool, output: &mut Output) {
+fn report(problems: &[LogLine], has_errors: bool, output: &mut Output, release: Release) {
     let is_verbose = output.verbosity > 0 || output.is_xml();
     let lines = problems.iter().map(|line| (line.level, line.text.as_str())).filter(|(_, text)| *text != INVALID);
     for (level, text) in lines.chain(has_errors.then_some((Level::Error, INVALID))).filter(|_| is_verbose) {
         output.error(format_args!("{}: {text}", level_name(level)));
     }
     let hint = if is_verbose { "" } else { " (-V may provide more detail)" };
+    let verdict = match (release.has(WarningsNeedAttention), has_errors) {
+        (true, true) => "invalid",
+        (true, false) => "may need attention",
+        (false, true) => "invalid (with errors)",
+        (false, false) => "invalid (with warnings)",
+    };
     if !output.is_quiet {
-        output.error(format_args!(
-            "Configuration invalid (with {}){hint}",
-            if has_errors { "errors" } else { "warnings" }
-        ));
+        output.error(format_args!("Configuration {verdict}{hint}"));
     }
 }

@@ -118,7 +118,8 @@ impl Arguments {
 
     fn show_nodes(&self, kinds: &str, output: &mut Output, release: Release) -> Outcome {
         let cib = cib::read(Self::NAME, "Command failed", output, release)?;
-        let nodes = find_configured(&cib, kinds).map_err(|error| Failure::new(core_messages::exit::SOFTWARE, error))?;
+        let nodes = find_configured(&cib, kinds, release)
+            .map_err(|error| Failure::new(core_messages::exit::SOFTWARE, error))?;
 
         for Configured { kind, name, id } in &nodes {
             let line = if self.bash_export { export(name, id) } else { format!("{kind} node: {name} ({id})") };

@@ -8,6 +8,7 @@ use clap::Args;
 use core_agents::ExecStatus;
 use core_cib_model::values::counted;
 use core_messages::{
+    exit,
     fencer::{Device, Options, Request, code, errno},
     results::{Code, rc_to_legacy},
 };
@@ -157,6 +158,13 @@ impl Tool for Arguments {
 
     fn run(self, output: &mut Output, release: Release) -> Outcome {
         output.is_quiet = self.quiet;
+        let fits_millis = u32::try_from(self.timeout).is_ok_and(|seconds| seconds <= u32::MAX / 1000);
+        if !fits_millis && release.has(core_types::Change::FenceToolChecksTimeout) {
+            return Err(
+                output.refuse(exit::USAGE, format_args!("Integer value \"{}\" for -t out of range", self.timeout))
+            );
+        }
+
         match &self {
             Arguments { fence: Some(node), .. } => self.fence(node, "off"),
             Arguments { reboot: Some(node), .. } => self.fence(node, "reboot"),

@@ -93,7 +93,7 @@ fn perform(own: &FileCib, request: &Command) -> Outcome {
     );
     let Some(mut open) = own.open.borrow().clone() else { return Outcome { result: ENOTCONN, output: None } };
     let done = if CibFile::operation_of(request) == Some(Operation::Query) {
-        open.find(request).map(Done::Found)
+        open.find(request, pacemaker_client::nearest_release()).map(Done::Found)
     } else {
         Rc::make_mut(&mut open).perform(request, &schemas::Installed::for_call(request.options), trace_decisions)
     };

@@ -109,7 +109,7 @@ unsafe fn query(call: Call) -> c_int {
     let section = section
         .as_deref()
         .filter(|section| call.options().contains(CallOptions::XPATH) || !section.eq_ignore_ascii_case("all"));
-    match cib.query(section, call.options()).map_err(|failure| failure.error) {
+    match cib.query(section, call.options(), pacemaker_client::nearest_release()).map_err(|failure| failure.error) {
         Ok(core_cib::Answer::Element(element)) => {
             let found = read.nodes.get(&element).copied().unwrap_or(null_mut());
             // SAFETY: null or valid for a write

@@ -97,7 +97,8 @@ unsafe extern "C-unwind" fn pcmk_list_nodes(xml: *mut *mut XmlNode, kinds: *cons
 
     place.fill(|report| {
         let cib = report.read_cib()?;
-        let nodes = find_configured(&cib, &kinds.unwrap_or_default()).map_err(|error| report.fail(RC_ERROR, error))?;
+        let nodes = find_configured(&cib, &kinds.unwrap_or_default(), report.release)
+            .map_err(|error| report.fail(RC_ERROR, error))?;
         write_configured(&nodes, &mut report.markup);
         Ok(())
     })

@@ -3,6 +3,7 @@
 use core_cib_model::status::names;
 use core_messages::nodes::{NodeInfo, Pong};
 use core_status::Markup;
+use core_types::{Change, Release};
 use core_xml::{Document, XPath, XPathError};
 
 /// The kinds of nodes, with the elements that configure them and the attribute that has the id.
@@ -24,11 +25,18 @@ pub struct Configured<'a> {
 }
 
 /// Returns the nodes of the kinds in a list, which may be empty or have `all`. Fails if the CIB is too large to search.
-pub fn find_configured<'a>(cib: &'a Document, kinds: &str) -> Result<Vec<Configured<'a>>, XPathError> {
-    let wants_all = kinds.is_empty() || kinds.contains("all");
+pub fn find_configured<'a>(
+    cib: &'a Document,
+    kinds: &str,
+    release: Release,
+) -> Result<Vec<Configured<'a>>, XPathError> {
+    let needs_whole_words = release.has(Change::NodeTypesAreWholeWords);
+    let is_listed =
+        |kind: &str| if needs_whole_words { kinds.split(',').any(|word| word == kind) } else { kinds.contains(kind) };
+    let wants_all = kinds.is_empty() || is_listed("all");
     let mut found = Vec::new();
 
-    for (kind, path, field) in KINDS.into_iter().filter(|(kind, ..)| wants_all || kinds.contains(kind)) {
+    for (kind, path, field) in KINDS.into_iter().filter(|(kind, ..)| wants_all || is_listed(kind)) {
         for node in XPath::parse(path)?.elements(cib)? {
             let id = cib.attribute(node, field).unwrap_or_default();
             found.push(Configured { kind, name: cib.attribute(node, "uname").unwrap_or(id), id });

@@ -46,7 +46,7 @@ impl Manager {
             return Err(CibError::Denied.into());
         }
 
-        self.cib.admit(&context.change_request(None))?;
+        self.cib.admit(&context.change_request(None), self.setup.release)?;
         if context.operation == Operation::CommitTransaction {
             self.admit_transaction(context)?;
         }

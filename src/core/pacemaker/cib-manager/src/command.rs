@@ -239,7 +239,7 @@ impl Manager {
                 let whole = context.section.is_some_and(|section| section.eq_ignore_ascii_case("all"))
                     && !context.options.contains(CallOptions::XPATH);
                 let section = context.section.filter(|_| !whole);
-                let answer = readable.as_ref().unwrap_or(&self.cib).query(section, context.options);
+                let answer = readable.as_ref().unwrap_or(&self.cib).query(section, context.options, self.setup.release);
                 match (answer, readable) {
                     (Err(failure), _) => self.refusal_outcome(failure, None),
                     (Ok(Answer::Made(made)), _) => Outcome { output: Some(Output::whole(made)), ..Ok(()).into() },

@@ -18,7 +18,8 @@ impl Manager {
 
         for part in message.elements(transaction).map(|part| message.extract(part)) {
             if let Some(operation) = part.attribute(part.root(), messages::OPERATION).and_then(Operation::named) {
-                self.cib.admit(&RequestContext::of(&part, operation, context.system).change_request(None))?;
+                let part = RequestContext::of(&part, operation, context.system);
+                self.cib.admit(&part.change_request(None), self.setup.release)?;
             }
         }
         Ok(())

@@ -5,11 +5,15 @@
 
 use crate::{CallOptions, Cib, CibError, Failure, Operation, Request};
 use core_cib_model::rules::limits;
+use core_types::Release;
 use core_xml::{Document, XPath};
 use std::{collections::HashSet, fmt::Display};
 
 /// The output of a refused request. Upstream's `cibadmin` prints it, too.
 const REFUSED: &str = "refused";
+
+const LOSES_ELEMENT: &str = "the XPath selects an attribute or a comment, but Pacemaker before 3.0.1 would remove its whole \
+    element. Append /.. to the XPath if you mean that element";
 
 /// Returns the reason in the output of a failed request, if it has one.
 #[must_use]
@@ -30,13 +34,19 @@ impl Cib {
     /// Checks a client's change before any node performs it.
     ///
     /// # Errors
-    /// The request's XPath exceeds a limit or is that of a deletion and invalid, or its data adds a [`limits::Violation`].
-    pub fn admit(&self, request: &Request<'_>) -> Result<(), Failure> {
-        if request.options.contains(CallOptions::XPATH)
-            && let Err(error) = XPath::parse(request.section.unwrap_or_default())
-            && (error.is_limit() || request.operation == Operation::Delete)
-        {
-            return Err(Failure::refusal(error));
+    /// The request's XPath exceeds a limit, is that of a deletion and invalid, or would remove more than it selects. Or the data
+    /// adds a [`limits::Violation`].
+    pub fn admit(&self, request: &Request<'_>, release: Release) -> Result<(), Failure> {
+        if request.options.contains(CallOptions::XPATH) {
+            match XPath::parse(request.section.unwrap_or_default()) {
+                Err(error) if error.is_limit() || request.operation == Operation::Delete => {
+                    return Err(Failure::refusal(error));
+                }
+                Ok(xpath) if self.would_lose_element(&xpath, request, release) => {
+                    return Err(Failure::refusal(LOSES_ELEMENT));
+                }
+                _ => {}
+            }
         }
 
         let Some((data, top)) = request.data else { return Ok(()) };

@@ -2,13 +2,13 @@
 
 use crate::{
     Access, CallOptions, Cib, CibError, Operation,
-    difference::needs_old_patchset,
+    difference::{needs_old_patchset, patch_error},
     merge::{Data, Increments, Merger, delete_targets, find_target},
     section, stored,
 };
 use core_cib_model::values::evaluate_increment;
 use core_types::{Change as Since, Release};
-use core_xml::{Document, Element, Patchset, Touched, Version, XPath, is_cib_digest};
+use core_xml::{Document, Element, Patchset, Touched, Version, is_cib_digest};
 
 /// The origin of a request, for the attributes that record the last change.
 #[derive(Clone, Copy, Debug, Default)]
@@ -213,12 +213,14 @@ impl Cib {
             Operation::ApplyPatch => {
                 // without a patchset, nothing changes
                 if let Some((data, element)) = request.data {
-                    self.document.apply(&data.extract(element), true).map_err(CibError::from)?;
+                    self.document
+                        .apply(&data.extract(element), true)
+                        .map_err(|error| patch_error(error, schemas.release()))?;
                 }
             }
             // Creation does not support XPaths. It uses one as the name of a section, which does not exist.
             Operation::Modify | Operation::Replace | Operation::Delete if by_xpath => {
-                self.perform_at_xpath(request, increments)?;
+                self.perform_at_xpath(request, increments, schemas.release())?;
             }
             Operation::Modify => self.modify(request, increments, schemas.release())?,
             Operation::Create => self.create(request, increments, schemas.release())?,
@@ -479,7 +481,7 @@ impl Cib {
 
     /// Replaces the whole CIB, or the first element that matches the request's data. Returns [`CibError::OldData`] for
     /// a whole CIB with an older version or a wrong digest, and [`CibError::NotFound`] without a match.
-    fn replace(&mut self, request: &Request<'_>) -> Result<(), CibError> {
+    pub(crate) fn replace(&mut self, request: &Request<'_>) -> Result<(), CibError> {
         let (data, element) = request.data.ok_or(CibError::Invalid)?;
         let name = data.name(element).unwrap_or_default();
         if name.eq_ignore_ascii_case("cib") {
@@ -520,51 +522,10 @@ impl Cib {
         Ok(())
     }
 
-    /// Modifies, replaces or deletes the first element that the request's XPath finds, or with `MULTIPLE` all. No match
-    /// is an error, except for a deletion with a valid XPath. The root cannot be replaced or deleted.
-    fn perform_at_xpath(&mut self, request: &Request<'_>, increments: Increments) -> Result<(), Failure> {
-        let multiple = request.options.contains(CallOptions::MULTIPLE);
-        let xpath = request.section.unwrap_or_default();
-        let found = if request.operation == Operation::Delete {
-            XPath::parse(xpath).and_then(|xpath| xpath.elements(&self.document)).map_err(Failure::refusal)?
-        } else {
-            self.find_xpath(xpath)?
-        };
-        let root = self.document.root();
-        let mut outcome = Ok(());
-        for element in found {
-            match (request.operation, request.data) {
-                (Operation::Delete | Operation::Replace, _) if element == root => return Err(CibError::Invalid.into()),
-                (Operation::Delete, _) => self.remove_if_attached(element),
-                (Operation::Modify, Some(data)) => {
-                    if !Merger::new(increments).merge_into_match(&mut self.document, element, data)? {
-                        outcome = Err(CibError::NotFound.into());
-                        continue;
-                    }
-                }
-                (Operation::Replace, data) => self.replace_at(element, data),
-                _ => return Err(CibError::Invalid.into()),
-            }
-            if !multiple {
-                break;
-            }
-        }
-        outcome
-    }
-
     /// Deletes an element, unless it was deleted together with its parent.
-    fn remove_if_attached(&mut self, element: Element) {
+    pub(crate) fn remove_if_attached(&mut self, element: Element) {
         if self.document.is_attached(element) {
             self.document.remove(element);
-        }
-    }
-
-    /// Removes an element and appends the new one as its parent's last child, as the reference does.
-    fn replace_at(&mut self, element: Element, data: Option<Data<'_>>) {
-        let Some(parent) = self.document.parent(element).filter(|_| self.document.is_attached(element)) else { return };
-        self.document.remove(element);
-        if let Some((data, top)) = data {
-            self.document.insert_copy(parent, None, data, top);
         }
     }
 }

@@ -1,7 +1,8 @@
 //! The patchset between two documents.
 
+use crate::CibError;
 use core_types::{Change, Release};
-use core_xml::{AttributeOrder, Document, Escapes, compare_versions, disk_digest, patched_digest};
+use core_xml::{AttributeOrder, Document, Escapes, PatchError, compare_versions, disk_digest, patched_digest};
 
 const VERSION_FIELDS: [&str; 3] = ["admin_epoch", "epoch", "num_updates"];
 
@@ -33,6 +34,15 @@ pub fn versioned_digest(cib: &Document, versioned: &Document, release: Release) 
         patched_digest(cib, Escapes::of_release(release))
     } else {
         disk_digest(cib, cib.root(), Escapes::of_release(release))
+    }
+}
+
+/// Returns the error with which a release reports a patchset that does not fit.
+#[must_use]
+pub fn patch_error(error: PatchError, release: Release) -> CibError {
+    match CibError::from(error) {
+        CibError::DiffResync if release.has(Change::PatchVersionsAreStrict) => CibError::DiffFailed,
+        error => error,
     }
 }
 

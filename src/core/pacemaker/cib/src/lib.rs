@@ -21,12 +21,13 @@ mod query;
 pub mod schema;
 mod section;
 pub mod stored;
+mod xpath;
 
 pub use access::{Access, Decision, Permission, Sight};
 pub use admission::refusal_reason;
 pub use change::{Change, Failure, Origin, Request, Schemas, Upgraded, Versioning};
 pub use diff_log::{lines as patch_lines, lines_for as patch_lines_for};
-pub use difference::{Checks, difference, needs_old_patchset, versioned_digest};
+pub use difference::{Checks, difference, needs_old_patchset, patch_error, versioned_digest};
 pub use follower::{Follower, Update};
 pub use merge::merge_into;
 pub use options::{Options, properties};

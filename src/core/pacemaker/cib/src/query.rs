@@ -1,7 +1,8 @@
 //! Queries of a CIB.
 
 use crate::{Access, CallOptions, Cib, CibError, Failure, section};
-use core_xml::{Document, Element, XPath};
+use core_types::Release;
+use core_xml::{Document, Element, Match};
 
 /// The result of a query.
 #[derive(Clone, Debug)]
@@ -22,13 +23,13 @@ impl Cib {
         Ok(readable.map(|document| Cib { document, valid_schema: None }))
     }
 
-    /// Returns a section, or the elements that an XPath finds. Several matches are returned in `<xpath-query>`.
+    /// Returns a section, or what an XPath finds in a release. Several matches are returned in `<xpath-query>`.
     ///
     /// # Errors
     /// [`CibError::NotFound`] if nothing matches.
-    pub fn query(&self, section: Option<&str>, options: CallOptions) -> Result<Answer, Failure> {
+    pub fn query(&self, section: Option<&str>, options: CallOptions, release: Release) -> Result<Answer, Failure> {
         if options.contains(CallOptions::XPATH) {
-            return self.query_xpath(section.unwrap_or_default(), options);
+            return self.query_xpath(section.unwrap_or_default(), options, release);
         }
         let element = section::find(&self.document, section).ok_or(CibError::NotFound)?;
         Ok(if options.contains(CallOptions::NO_CHILDREN) {
@@ -38,44 +39,44 @@ impl Cib {
         })
     }
 
-    /// Returns the elements that an XPath finds.
-    ///
-    /// # Errors
-    /// [`CibError::NotFound`] if there are none or the XPath is invalid, as in the reference. [`CibError::Invalid`] if the
-    /// XPath exceeds a limit.
-    pub(crate) fn find_xpath(&self, xpath: &str) -> Result<Vec<Element>, Failure> {
-        let found = XPath::parse(xpath).and_then(|xpath| xpath.elements(&self.document));
-        match found {
-            Ok(elements) if !elements.is_empty() => Ok(elements),
-            Err(error) if error.is_limit() => Err(Failure::refusal(error)),
-            _ => Err(CibError::NotFound.into()),
+    /// Returns the only matching element of an XPath, or all other matches in `<xpath-query>`. `NO_CHILDREN` leaves out their
+    /// children. Otherwise, `XPATH_ADDRESS` returns the paths of their elements instead, always in `<xpath-query>`.
+    fn query_xpath(&self, xpath: &str, options: CallOptions, release: Release) -> Result<Answer, Failure> {
+        let mut matches = self.find_xpath(xpath, release)?;
+        if options.contains(CallOptions::XPATH_ADDRESS) {
+            matches = matches.iter().map(|found| Match::Element(found.element())).collect();
         }
-    }
 
-    /// Returns the only match of an XPath, or several in `<xpath-query>`. `NO_CHILDREN` leaves out their children.
-    /// Otherwise, `XPATH_ADDRESS` returns their paths instead, always in `<xpath-query>`.
-    fn query_xpath(&self, xpath: &str, options: CallOptions) -> Result<Answer, Failure> {
-        let found = self.find_xpath(xpath)?;
         let shallow = options.contains(CallOptions::NO_CHILDREN);
         let paths = options.contains(CallOptions::XPATH_ADDRESS) && !shallow;
-        if let ([element], false) = (found.as_slice(), paths) {
+        if let ([Match::Element(element)], false) = (matches.as_slice(), paths) {
             return Ok(if shallow {
                 Answer::Made(self.copy_without_children(*element))
             } else {
                 Answer::Element(*element)
             });
         }
+
         let mut answer = Document::new("xpath-query");
         let root = answer.root();
-        for element in found {
-            if shallow {
-                let copy = self.copy_without_children(element);
-                answer.insert_copy(root, None, &copy, copy.root());
-            } else if paths {
-                let path = answer.append_element(root, "xpath-query-path");
-                answer.set_attribute(path, "id", &self.document.path(element));
-            } else {
-                answer.insert_copy(root, None, &self.document, element);
+        for found in matches {
+            match found {
+                Match::Element(element) if shallow => {
+                    let copy = self.copy_without_children(element);
+                    answer.insert_copy(root, None, &copy, copy.root());
+                }
+                Match::Element(element) if paths => {
+                    let path = answer.append_element(root, "xpath-query-path");
+                    answer.set_attribute(path, "id", &self.document.path(element));
+                }
+                Match::Element(node) | Match::Content { node, .. } => {
+                    answer.insert_copy(root, None, &self.document, node);
+                }
+                // The format has room for one attribute of each name. Upstream keeps the last one, at its own position.
+                Match::Attribute(element, name) => {
+                    answer.remove_attribute(root, &name);
+                    answer.set_attribute(root, &name, self.document.attribute(element, &name).unwrap_or_default());
+                }
             }
         }
         Ok(Answer::Made(answer))

@@ -4,7 +4,7 @@ use crate::interface::parse_count;
 use core_cib_model::{
     options::{self, Daemon},
     rules::{FIRST_OPTION_SET, effective_values, sets_in},
-    values::{DateTime, is_true, parse_interval, parse_millis, parse_score},
+    values::{DateTime, is_true, parse_interval_in, parse_millis, parse_score},
 };
 use core_messages::departure::Safeguards;
 use core_status::Input;
@@ -113,7 +113,7 @@ impl Options {
             let configured = values.get(name).map(String::as_str);
             options::find(name, release).map(|option| option.value_or_default(configured))
         };
-        let time = |text: &str| Duration::from_millis(parse_interval(text).unwrap_or(0).into());
+        let time = |text: &str| Duration::from_millis(parse_interval_in(text, release).unwrap_or(0).into());
         // with 0, a wait would either never end or end at once
         let timeout =
             |name: &str| Some(time(value(name))).filter(|time| !time.is_zero()).unwrap_or(time(default(name)));

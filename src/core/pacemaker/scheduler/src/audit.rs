@@ -4,6 +4,7 @@
 //! was planned, once for each definition, so that reading the configuration stays simple.
 
 use core_cib_model::{
+    options::preferred_name,
     rules::limits::{self, Violation},
     status::NodeState,
     values::{Pattern, parse_boolean, parse_score},
@@ -11,7 +12,7 @@ use core_cib_model::{
 use core_messages::departure::Safeguards;
 use core_scheduler_base::placement::{Target, parse_resource_pattern, resolve, sets_of};
 use core_status::{DefinitionId, Operation, Role, RscFlags, RscId, Status};
-use core_types::{Change, Level, LogLine};
+use core_types::{Change, Level, LogLine, leading_integer};
 use core_xml::Element;
 use std::collections::{HashMap, HashSet};
 
@@ -113,7 +114,14 @@ fn audit_options(status: &Status, audit: &mut Audit) {
                         misconfigurations)";
         audit.warn("cli_config_update", text.to_owned());
     }
+    for old in &options.old_names {
+        let new = preferred_name(old, status.input.release);
+        let subject = format!("legacy name '{old}' for cluster option '{new}'");
+        let text = format!("Support for {subject} is deprecated and will be removed in a future release");
+        audit.warn_once(old, "cluster_option_value", &text);
+    }
     for (name, value) in &options.invalid {
+        let name = preferred_name(name, status.input.release);
         let text = format!("Using default value for cluster option '{name}' because '{value}' is invalid");
         audit.error("cluster_option_value", text);
     }
@@ -137,16 +145,46 @@ fn audit_options(status: &Status, audit: &mut Audit) {
         let subject = "the remove-after-stop cluster property";
         audit.deprecate_setting("remove-after-stop", "unpack_config", subject, "");
     }
-    if is("no-quorum-policy", "suicide") && !options.fencing_enabled {
+    if status.has(Change::NewOptionNames) {
+        audit_disabled_features(status, audit);
+    }
+    if (is("no-quorum-policy", "suicide") || is("no-quorum-policy", "fence")) && !options.fencing_enabled {
         audit.error("unpack_config", "Resetting no-quorum-policy to 'stop' because fencing is disabled".to_owned());
     }
     if options.fencing_enabled && !options.has_fence_device {
-        for text in [
-            "Resource start-up disabled since no STONITH resources have been defined",
-            "Either configure some or disable STONITH with the stonith-enabled option",
-            "NOTE: Clusters with shared data need STONITH to ensure data integrity",
-        ] {
-            audit.error("unpack_resources", text.to_owned());
+        let texts: &[&str] = if status.has(Change::NewOptionNames) {
+            &[
+                "Resource start-up disabled since no fencing resources have been defined. Either configure some or disable \
+               fencing with the fencing-enabled option. NOTE: Clusters with shared data need fencing to ensure data integrity.",
+            ]
+        } else {
+            &[
+                "Resource start-up disabled since no STONITH resources have been defined",
+                "Either configure some or disable STONITH with the stonith-enabled option",
+                "NOTE: Clusters with shared data need STONITH to ensure data integrity",
+            ]
+        };
+        for text in texts {
+            audit.error("unpack_resources", (*text).to_owned());
+        }
+    }
+}
+
+/// Reports the features that are turned off with an option that 3.0.2 has deprecated.
+fn audit_disabled_features(status: &Status, audit: &mut Audit) {
+    const FOR_PROBES: &str =
+        " Use a location constraint with resource-discovery=never instead to disable probes where desired.";
+
+    let options = &status.options;
+    for (is_on, name, advice) in [
+        (options.startup_probes, "enable-startup-probes", FOR_PROBES),
+        (options.concurrent_fencing, "concurrent-fencing", ""),
+        (options.stop_orphans, "stop-removed-resources", ""),
+        (options.cancel_orphan_operations, "cancel-removed-actions", ""),
+    ] {
+        if !is_on {
+            let fate = "is deprecated and will be removed (and behave as true) in a future release";
+            audit.warn_once(name, "unpack_config", &format!("Support for the {name} cluster property {fate}.{advice}"));
         }
     }
 }
@@ -193,13 +231,24 @@ pub(crate) fn config_problems(status: &Status) -> impl Iterator<Item = &LogLine>
     status.log.problems().iter().filter(|line| !NOT_OF_CONFIGURATION.contains(&line.function))
 }
 
-/// Reports fencing levels with an invalid pattern, which match no node.
+/// Reports fencing levels with an invalid pattern, which match no node, or with an invalid index.
 fn audit_fencing_levels(status: &Status, audit: &mut Audit) {
     let cib = &status.input.cib;
     for level in status.input.section("fencing-topology").into_iter().flat_map(|section| cib.elements(section)) {
+        let id = cib.id(level).unwrap_or_default();
+
+        // only possible without a schema
+        let problem = match cib.attribute(level, "index").and_then(leading_integer) {
+            Some((1..=9, _)) => None,
+            Some((index, _)) => Some(format!("out-of-range index {index}")),
+            None => Some("invalid index".to_owned()),
+        };
+        if let Some(problem) = problem.filter(|_| status.has(Change::MoreWarnings)) {
+            audit.error("pcmk__validate_fencing_topology", format!("Ignoring fencing level {id} with {problem}"));
+        }
+
         let Some(pattern) = cib.attribute(level, "target-pattern") else { continue };
         if let Err(error) = pattern.parse::<Pattern>() {
-            let id = cib.id(level).unwrap_or_default();
             let text =
                 format!("Ignoring fencing level '{id}' because target-pattern has invalid value '{pattern}': {error}");
             audit.error("pcmk__validate_fencing_topology", text);

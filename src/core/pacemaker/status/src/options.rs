@@ -4,7 +4,7 @@ use crate::Input;
 use core_cib_model::{
     options::{self, ClusterOption, Daemon},
     rules::{Context, FIRST_OPTION_SET, sets_in},
-    values::{INFINITY, is_true, parse_interval, parse_score},
+    values::{INFINITY, is_true, parse_interval_in, parse_score},
 };
 use core_messages::departure::Safeguards;
 use core_types::{Change, Release};
@@ -109,8 +109,10 @@ pub struct Options {
     pub health_scores: [i32; 3],
     /// The safeguards that are turned on. [`crate::Status::depart`] applies them.
     pub safeguards: Safeguards,
-    /// Names and values of options that were replaced by defaults.
+    /// Names, as they are configured, and values of options that were replaced by defaults.
     pub invalid: Vec<(&'static str, String)>,
+    /// The options that are only set under a name that the release has replaced.
+    pub old_names: Vec<&'static str>,
 }
 
 impl Options {
@@ -122,17 +124,20 @@ impl Options {
             let sets = sets_in(cib, section, "cluster_property_set", FIRST_OPTION_SET);
             context.merge_sets(cib, &sets, false, &mut values);
         }
+        let old_names = options::old_names_in(&values, release);
         options::resolve_new_names(&mut values, release);
         let mut invalid = Vec::new();
         for option in upstream_options(release) {
             if !values.get(option.name).is_some_and(|value| option.accepts(value)) {
                 let replaced = values.insert(option.name.to_owned(), option.default.to_owned());
-                invalid.extend(replaced.map(|value| (option.name, value)));
+                let is_old = old_names.contains(&option.name);
+                let name = if is_old { option.name } else { options::preferred_name(option.name, release) };
+                invalid.extend(replaced.map(|value| (name, value)));
             }
         }
         let text = |name: &str| values.get(name).map_or("", String::as_str);
         let flag = |name| is_true(text(name));
-        let seconds = |name| i64::from(parse_interval(text(name)).unwrap_or(0) / 1000);
+        let seconds = |name| i64::from(parse_interval_in(text(name), release).unwrap_or(0) / 1000);
         let has_quorum = cib.attribute(cib.root(), "have-quorum").is_some_and(is_true);
         let fencing_enabled = flag("stonith-enabled");
         let panics = cib.integer(cib.root(), "no-quorum-panic").is_some_and(|number| number != 0);
@@ -196,6 +201,7 @@ impl Options {
             health_scores,
             safeguards: Safeguards::parse(text(Safeguards::PROPERTY)),
             invalid,
+            old_names,
             values,
         }
     }

@@ -55,4 +55,4 @@ pub use patchset::{
 pub use text::{Attributes, Escapes, Form};
 pub use version::compare_versions;
 pub use walk::{Children, Step, Walk};
-pub use xpath::{XPath, XPathError};
+pub use xpath::{Match, XPath, XPathError};

@@ -139,7 +139,7 @@ impl CibFile {
     ) -> Result<Outcome, Failure> {
         let operation = CibFile::operation_of(command).ok_or(CibError::Unsupported)?;
         if operation == Operation::Query {
-            return Ok(Outcome::Found(self.find(command)?));
+            return Ok(Outcome::Found(self.find(command, schemas.release())?));
         }
         let access = command.user.as_deref().and_then(|user| self.access(user));
         let section = command.section.as_deref();
@@ -156,7 +156,7 @@ impl CibFile {
             access: access.as_ref(),
             newest_schema: None,
         };
-        self.cib.admit(&request)?;
+        self.cib.admit(&request, schemas.release())?;
         let change = match operation {
             Operation::CommitTransaction => {
                 let result = self.try_transaction(command.data.as_ref().ok_or(CibError::Invalid)?, schemas)?;
@@ -192,12 +192,12 @@ impl CibFile {
     ///
     /// # Errors
     /// See [`Failure`].
-    pub fn find(&self, command: &Command) -> Result<Document, Failure> {
+    pub fn find(&self, command: &Command, release: Release) -> Result<Document, Failure> {
         let access = command.user.as_deref().and_then(|user| self.access(user));
         let readable = access.map(|access| self.cib.readable_by(&access)?.ok_or(CibError::Denied)).transpose()?;
         let cib = readable.as_ref().unwrap_or(&self.cib);
         let section = command.section.as_deref().filter(|section| !section.eq_ignore_ascii_case("all"));
-        Ok(match cib.query(section, command.options)? {
+        Ok(match cib.query(section, command.options, release)? {
             Answer::Element(element) => cib.document().extract(element),
             Answer::Made(made) => made,
         })

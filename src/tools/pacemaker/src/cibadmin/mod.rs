@@ -10,7 +10,7 @@ use access::Marking;
 use clap::Args;
 use core_cib::schema::{Line, Message, Severity, numbered};
 use core_messages::{
-    cib::{CallOptions, CibError, Command, Operation},
+    cib::{CallOptions, CibError, Command, Operation, STATUS_EDITOR},
     exit,
     launcher::{BUILD, features},
     results::Code,
@@ -108,6 +108,9 @@ pub(crate) struct Arguments {
     /// Wait this long for the answer, instead of 120 s
     #[arg(short, long, value_name = "SECONDS")]
     timeout: Option<String>,
+    /// Keep a change of the status, which the nodes would otherwise write anew
+    #[arg(long)]
+    update_status: bool,
     /// Confirm a dangerous command
     #[arg(short, long)]
     force: bool,
@@ -145,6 +148,11 @@ impl Tool for Arguments {
 
     fn prepare(&mut self, line: &mut CommandLine, release: Release) -> Outcome {
         self.query |= release.has(Change::CibToolsAreReworked) && line.in_order(Self::COMMANDS).is_empty();
+        if release.has(Change::CibToolsAreReworked) {
+            // these options are ignored where they have no meaning
+            self.node_path &= self.query && self.xpath.is_some();
+            self.show_access.take_if(|_| !self.query);
+        }
         line.refuse_others()
     }
 
@@ -172,8 +180,7 @@ impl Tool for Arguments {
                 format_args!("{}{gap}{}", cib::DANGEROUS, cib::force_hint("cluster")),
             ));
         }
-        let place = Xml::first(self.xml_file.as_deref(), self.xml_text.as_deref(), self.xml_pipe);
-        let data = place.map(Xml::read).transpose().map_err(|cause| Failure::new(exit::CONFIGURATION, cause))?;
+        let data = self.read_data(release)?;
         if self.md5_sum || self.md5_sum_versioned {
             self.show_digest(
                 &data.ok_or_else(|| Failure::usage("Please supply XML to process with -X, -x or -p"))?,
@@ -185,11 +192,15 @@ impl Tool for Arguments {
         let command = self.command(data, output, release)?;
         let mut cib = self.open(output, release)?;
         if let Some(marking) = self.show_access {
-            let user = self
-                .user
-                .as_deref()
-                .ok_or_else(|| Failure::usage("The supplied command requires -U user specified."))?;
-            let is_forced = self.force || release.has(Change::CibToolsAreReworked);
+            let is_reworked = release.has(Change::CibToolsAreReworked);
+            let user = self.user.as_deref().ok_or_else(|| {
+                Failure::usage(if is_reworked {
+                    "-U/--user is required with -S/--show-access"
+                } else {
+                    "The supplied command requires -U user specified."
+                })
+            })?;
+            let is_forced = self.force || is_reworked;
             return access::show(&cib.into_whole().or_fail("Call failed")?, user, marking, is_forced, output);
         }
         let label = if release.has(Change::CibToolsAreReworked) {
@@ -239,6 +250,36 @@ fn show_remarks(cib: &Cib, output: &mut Output) {
 }
 
 impl Arguments {
+    /// Reads the XML of the command line. Since 3.0.2, it is required if the command uses it, and ignored otherwise.
+    fn read_data(&self, release: Release) -> Outcome<Option<Document>> {
+        let place = Xml::first(self.xml_file.as_deref(), self.xml_text.as_deref(), self.xml_pipe);
+        if !release.has(Change::CibToolsAreReworked) {
+            return place.map(Xml::read).transpose().map_err(|cause| Failure::new(exit::CONFIGURATION, cause));
+        }
+
+        let is_deletion = self.delete || self.delete_all;
+        if self.query || self.bump || self.erase || self.upgrade || (is_deletion && self.xpath.is_some()) {
+            return Ok(None);
+        }
+        let place = place.ok_or_else(|| {
+            let other = if is_deletion { "either --xpath or " } else { "" };
+            Failure::usage(format_args!(
+                "The supplied command requires {other}input via --xml-file, --xml-text, or --xml-pipe"
+            ))
+        })?;
+        place.read().map(Some).map_err(|cause| Failure::new(exit::DATA, cause))
+    }
+
+    /// Returns the name by which controllers decide whether a change of the status makes all nodes report theirs again.
+    fn client_name(&self, release: Release) -> &'static str {
+        match (self.update_status, release.has(Change::StatusEditorIsTrusted)) {
+            (false, _) => Self::NAME,
+            (true, true) => STATUS_EDITOR,
+            // pcs uses the option whenever it exists, so it must also work if the DC is an upstream node that only trusts other tools
+            (true, false) => "crm_resource",
+        }
+    }
+
     fn command(&self, mut data: Option<Document>, output: &mut Output, release: Release) -> Outcome<Command> {
         let operations = [
             (self.query, Operation::Query),
@@ -275,8 +316,10 @@ impl Arguments {
         if let Some(scope) = self.scope.as_deref().filter(|scope| !SCOPES.split(' ').any(|known| known == *scope))
             && release.has(Change::CibToolsNameThemselves)
         {
-            output
-                .error(format_args!("Invalid value '{scope}' for '--scope'. Operation will apply to the entire CIB."));
+            let end = if release.has(Change::CibToolsAreReworked) { "" } else { "." };
+            output.error(format_args!(
+                "Invalid value '{scope}' for '--scope'. Operation will apply to the entire CIB{end}"
+            ));
         }
         if let Some(whole) = data.as_mut().filter(|data| self.replace && data.is_named(data.root(), "cib"))
             && whole.child(whole.root(), Some("status")).is_none()
@@ -295,12 +338,22 @@ impl Arguments {
     }
 
     fn open(&self, output: &mut Output, release: Release) -> Outcome<Cib> {
-        let mut cib = Cib::open(cib::selected_file(), Self::NAME, output.log(), release).map_err(|error| {
-            output.error(format_args!("{NO_CIB}: {error}"));
-            let cause =
-                if release.has(Change::CibToolsNameThemselves) { format!(": {}", error.code) } else { String::new() };
-            Failure::new(error.code.exit(), format_args!("Init failed, could not perform requested operations{cause}"))
-        })?;
+        let mut cib =
+            Cib::open(cib::selected_file(), self.client_name(release), output.log(), release).map_err(|error| {
+                if release.has(Change::CibToolsAreReworked) {
+                    return Failure::new(error.code.exit(), format_args!("{NO_CIB} API: {error}"));
+                }
+                output.error(format_args!("{NO_CIB}: {error}"));
+                let cause = if release.has(Change::CibToolsNameThemselves) {
+                    format!(": {}", error.code)
+                } else {
+                    String::new()
+                };
+                Failure::new(
+                    error.code.exit(),
+                    format_args!("Init failed, could not perform requested operations{cause}"),
+                )
+            })?;
         let seconds =
             self.timeout.as_deref().and_then(leading_integer).and_then(|(seconds, _)| u32::try_from(seconds).ok());
         if let (Cib::Live(manager), Some(seconds @ 1..)) = (&mut cib, seconds) {
@@ -311,7 +364,7 @@ impl Arguments {
 
     fn show(&self, answer: Option<Document>, output: &mut Output) {
         match answer {
-            Some(paths) if self.node_path => {
+            Some(paths) if self.node_path && paths.is_named(paths.root(), "xpath-query") && !output.is_xml() => {
                 paths.walk(paths.root()).nodes().filter_map(|path| paths.id(path)).for_each(|path| output.line(path));
             }
             Some(answer) => output.document("output", &answer),

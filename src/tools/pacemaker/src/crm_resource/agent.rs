@@ -12,7 +12,7 @@ use core_admin::restart::timeout;
 use core_agents::{Agent, Backend, Class, ExecStatus, ocf};
 use core_messages::exit;
 use core_status::{Markup, RscFlags, Task, in_hash_order};
-use core_types::Release;
+use core_types::{Change, Release};
 use core_xml::{Document, Limits};
 use pacemaker_admin::{agent_list::AgentList, options::Owner};
 use std::{collections::BTreeMap, time::Duration};
@@ -72,19 +72,33 @@ fn metadata(name: &str) -> Result<String, String> {
 pub(super) fn run_unconfigured(action: &Action, options: &Options, output: &mut Output, release: Release) -> Outcome {
     let [class, provider, kind] =
         [&options.class, &options.provider, &options.agent].map(|part| part.as_deref().unwrap_or_default());
+    let checks_options = release.has(Change::ResourceToolChecksOptions);
     if options.resource.is_some() {
-        return Err(Failure::usage("--resource cannot be used with --class, --agent, and --provider"));
+        return Err(Failure::usage(if checks_options {
+            "--class, --agent, and --provider cannot be used with -r/--resource"
+        } else {
+            "--resource cannot be used with --class, --agent, and --provider"
+        }));
     }
     let Action::Run(call) = *action else {
         return Err(Failure::usage("--class, --agent, and --provider can only be used with --validate and --force-*"));
     };
+    if checks_options && let Some(reason) = describe_wrong_parts(options) {
+        return Err(Failure::usage(reason));
+    }
+
     let refusal = match class {
         "stonith" if options.provider.is_some() => "stonith does not support providers",
         "stonith" if !fence_agents().iter().any(|known| known == kind) => {
-            &format!("{kind} is not a known stonith agent")
+            let word = if release.has(Change::NewOptionNames) { "fencing" } else { "stonith" };
+            &format!("{kind} is not a known {word} agent")
         }
         _ if class != "stonith" && !AGENTS.contains(class, options.provider.as_deref(), kind) => {
-            &format!("{class}:{provider}:{kind} is not a known resource")
+            &match (checks_options, provider) {
+                (false, _) => format!("{class}:{provider}:{kind} is not a known resource"),
+                (true, "") => format!("{class}:{kind} is not a known resource agent"),
+                (true, _) => format!("{class}:{provider}:{kind} is not a known resource agent"),
+            }
         }
         _ => {
             let run =
@@ -93,6 +107,18 @@ pub(super) fn run_unconfigured(action: &Action, options: &Options, output: &mut 
         }
     };
     Err(Failure::usage(refusal))
+}
+
+/// Returns why `--class`, `--provider` and `--agent` name no agent together.
+fn describe_wrong_parts(options: &Options) -> Option<&'static str> {
+    match (options.class.as_deref(), &options.provider, &options.agent) {
+        (Some("ocf"), Some(_), Some(_)) => None,
+        (Some("ocf"), ..) => Some("--provider and --agent are required with --class=ocf"),
+        (_, Some(_), _) => Some("--provider is supported only with --class=ocf"),
+        (_, None, None) => Some("--agent is required with --class"),
+        (None, None, Some(_)) => Some("--class is required with --agent"),
+        (Some(_), None, Some(_)) => None,
+    }
 }
 
 impl Job<'_> {

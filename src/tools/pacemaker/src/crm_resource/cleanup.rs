@@ -124,7 +124,12 @@ impl Job<'_> {
             ));
         }
         if is_dry_run()? {
-            return Err(Failure::usage("This command needs a running cluster, and not a file or a shadow"));
+            if !self.status.has(core_types::Change::ResourceToolChecksOptions) {
+                return Err(Failure::usage("This command needs a running cluster, and not a file or a shadow"));
+            }
+            let (name, host) = (self.name()?, &self.status[node].name);
+            self.output.error(format_args!("Dry run: skipping fail of {name} on {host} due to CIB_file"));
+            return Ok(());
         }
 
         let request = self.history_request(task::FAIL, rsc, node)?;

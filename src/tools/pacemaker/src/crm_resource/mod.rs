@@ -23,7 +23,10 @@ use action::Action;
 use clap::Args;
 use core_messages::{exit, results::Code};
 use core_status::{NodeIndex, RscFlags, RscId, Status};
-use core_types::{Change::ResourceToolHasNewWords, Release};
+use core_types::{
+    Change::{ResourceToolChecksOptions, ResourceToolHasNewWords},
+    Release,
+};
 use core_xml::Document;
 use std::mem::ManuallyDrop;
 
@@ -189,7 +192,8 @@ impl<'a> Job<'a> {
 
     /// Returns the resource as the user has named it, which the command needs.
     fn name(&self) -> Outcome<&'a str> {
-        self.options.resource.as_deref().ok_or_else(|| Failure::usage("Must supply a resource id with -r"))
+        let option = if self.status.has(ResourceToolChecksOptions) { "ID with -r/--resource" } else { "id with -r" };
+        self.options.resource.as_deref().ok_or_else(|| Failure::usage(format_args!("Must supply a resource {option}")))
     }
 
     fn find(&self, is_accepted: impl FnOnce(&RscId) -> bool) -> Outcome<RscId> {
@@ -238,6 +242,7 @@ impl<'a> Job<'a> {
     }
 
     fn required_node(&self) -> Outcome<NodeIndex> {
-        self.node().ok_or_else(|| Failure::usage("Must supply a node name with -N"))
+        let option = if self.status.has(ResourceToolChecksOptions) { "-N/--node" } else { "-N" };
+        self.node().ok_or_else(|| Failure::usage(format_args!("Must supply a node name with {option}")))
     }
 }

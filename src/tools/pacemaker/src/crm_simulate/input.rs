@@ -3,6 +3,7 @@
 use crate::base::Origin;
 use core_cib::schema::{Acceptance, Refusal, Schemas};
 use core_messages::exit;
+use core_types::{Change, Release};
 use core_xml::Document;
 use pacemaker_client::{
     RequestError,
@@ -62,6 +63,8 @@ impl InputError {
 #[derive(Debug)]
 pub struct Reader {
     schemas: Schemas<Folder>,
+    /// Whether a CIB must name its schema.
+    needs_schema: bool,
 }
 
 impl Reader {
@@ -70,7 +73,13 @@ impl Reader {
     /// # Errors
     /// The folder cannot be read.
     pub fn open(schemas: &Path) -> io::Result<Reader> {
-        Ok(Reader { schemas: Folder::open(schemas)? })
+        Ok(Reader { schemas: Folder::open(schemas)?, needs_schema: false })
+    }
+
+    /// Makes the reader refuse a CIB that names no schema, if the release does.
+    #[must_use]
+    pub fn for_release(self, release: Release) -> Reader {
+        Reader { needs_schema: release.has(Change::SchemaIsRequired), ..self }
     }
 
     /// Reads a CIB from a source, upgrades it if its schema is old, and validates it.
@@ -85,6 +94,9 @@ impl Reader {
         };
         if let Some(name) = cib.name(cib.root()).filter(|name| *name != "cib") {
             return Err(InputError::NoCib(name.to_owned()));
+        }
+        if self.needs_schema && cib.attribute(cib.root(), "validate-with").is_none() {
+            return Err(InputError::Invalid("\nthe element cib needs the attribute validate-with".to_owned()));
         }
         cib.strip_text(cib.root());
         let cib = match self.schemas.accept(&cib)? {

@@ -36,7 +36,8 @@ impl Tool for Arguments {
 
     fn run(self, output: &mut Output, release: Release) -> Outcome {
         let reader = Reader::open(&sys_xml::schema_folder())
-            .map_err(|error| failure(exit::ERROR, format_args!("Could not read the schemas: {error}")))?;
+            .map_err(|error| failure(exit::ERROR, format_args!("Could not read the schemas: {error}")))?
+            .for_release(release);
         let host = Host { clock: sys_cib::now().for_release(release), release };
         match self.wanted.profile.as_deref().map(to_path) {
             Some(folder) => self.profile(&folder, &reader, &host, output),

@@ -2,7 +2,7 @@
 
 use capi_ffi::{entry, jump_to, log, pacemaker::text, set};
 use core_cib_model::values::{
-    format_score, is_infinity, is_minus_infinity, is_true, parse_boolean, parse_interval, parse_millis,
+    format_score, is_infinity, is_minus_infinity, is_true, parse_boolean, parse_interval_in, parse_millis,
 };
 use glib_sys::gboolean;
 use std::{
@@ -16,7 +16,7 @@ pub(super) const SCORE_SIZE: usize = c"-INFINITY".count_bytes() + 1;
 /// Converts an interval to milliseconds. No text is 0. Logs and returns `None` for an invalid one.
 fn interval(input: Option<&str>) -> Option<c_uint> {
     let Some(input) = input else { return Some(0) };
-    let found = parse_interval(without_sign(input));
+    let found = parse_interval_in(without_sign(input), pacemaker_client::nearest_release());
     if found.is_none() {
         log!(Warning, c"crm_parse_interval_spec", "Using 0 instead of '{input}'");
     }

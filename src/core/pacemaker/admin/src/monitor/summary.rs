@@ -164,18 +164,21 @@ impl Monitor<'_> {
         }
         if self.has(Sections::OPTIONS) {
             let timeout = options.text("stonith-timeout").and_then(parse_interval).unwrap_or(0);
-            markup.begin("cluster_options");
-            if status.has(Change::NewOptionNames) {
-                markup.attribute("fencing-enabled", options.fencing_enabled).attribute("fencing-timeout-ms", timeout);
-            }
+            let delay = i64::from(options.priority_fencing_delay) * 1000;
+            let is_renamed = status.has(Change::NewOptionNames);
             markup
-                .attribute("stonith-enabled", options.fencing_enabled)
+                .begin("cluster_options")
+                .attribute(if is_renamed { "fencing-enabled" } else { "stonith-enabled" }, options.fencing_enabled)
+                .optional("fencing-timeout-ms", is_renamed.then_some(timeout))
                 .attribute("symmetric-cluster", options.is_symmetric)
                 .attribute("no-quorum-policy", self.policy().0)
                 .attribute("maintenance-mode", options.maintenance_mode)
                 .attribute("stop-all-resources", options.stop_all)
-                .attribute("stonith-timeout-ms", timeout)
-                .attribute("priority-fencing-delay-ms", i64::from(options.priority_fencing_delay) * 1000)
+                .optional("stonith-timeout-ms", (!is_renamed).then_some(timeout))
+                .attribute("priority-fencing-delay-ms", delay)
+                // the old names stay at the end
+                .optional("stonith-enabled", is_renamed.then_some(options.fencing_enabled))
+                .optional("stonith-timeout-ms", is_renamed.then_some(timeout))
                 .end();
         }
         markup.end();

@@ -111,15 +111,15 @@ impl Search<'_> {
     /// Describes what is wrong with a value without invisible characters.
     fn find_problem(&self, kind: Type, value: &str) -> Option<String> {
         match kind {
-            Type::Timeout => values::judge_time(value, false),
-            Type::Interval => values::judge_time(value, true),
+            Type::Timeout => values::judge_time(value, false, self.now.release()),
+            Type::Interval => values::judge_time(value, true, self.now.release()),
             Type::Delays if value.contains(':') => {
                 let entries = value.split([';', ' ', '\t']).filter_map(|entry| entry.split_once(':'));
-                entries
-                    .into_iter()
-                    .find_map(|(node, delay)| Some(format!("for {node} {}", values::judge_time(delay, true)?)))
+                entries.into_iter().find_map(|(node, delay)| {
+                    Some(format!("for {node} {}", values::judge_time(delay, true, self.now.release())?))
+                })
             }
-            Type::Delays => values::judge_time(value, true),
+            Type::Delays => values::judge_time(value, true, self.now.release()),
             Type::Date => values::judge_date(value, self.now),
             Type::Range => values::judge_range(value),
             Type::Number => values::judge_number(value),

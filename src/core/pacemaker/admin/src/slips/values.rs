@@ -1,7 +1,10 @@
 //! Compares values with their documented forms. Each function says what becomes of a value that has another form, and what to
 //! write instead. `core_cib_model::values` says how a value is read.
 
-use core_cib_model::values::{DateTime, Notation, Span, format_millis, parse_interval, parse_millis, try_parse_score};
+use core_cib_model::values::{
+    DateTime, Notation, Span, format_millis, parse_interval_in, parse_millis, try_parse_score,
+};
+use core_types::Release;
 
 /// The names of units that mean what Pacemaker takes them for. It looks only at their first letters.
 const UNITS: &str =
@@ -23,7 +26,7 @@ fn strip_zero_fraction(text: &str) -> &str {
 }
 
 /// Judges a time. With `is_interval`, it may be an ISO 8601 duration.
-pub(super) fn judge_time(text: &str, is_interval: bool) -> Option<String> {
+pub(super) fn judge_time(text: &str, is_interval: bool, release: Release) -> Option<String> {
     const ADVICE: &str = "Write a whole number with one of the units ms, s, min and h";
 
     let (number, unit) = split_number(text.trim_start());
@@ -33,13 +36,13 @@ pub(super) fn judge_time(text: &str, is_interval: bool) -> Option<String> {
     // Negative numbers, `INFINITY` and `#default` turn a setting off or select its default.
     let is_special = text.starts_with('-') || !text.contains(|letter: char| letter.is_ascii_digit());
 
-    // Pacemaker does not count the first day of a duration.
-    let is_whole = |span: Span| span.counted_seconds() == span.seconds + span.days * 24 * 3600;
+    // Before 3.0.4, Pacemaker does not count the first day of a duration.
+    let is_whole = |span: Span| span.counted_seconds(release) == span.seconds + span.days * 24 * 3600;
     if is_plain || is_special || (is_interval && Span::parse(text).is_some_and(is_whole)) {
         return None;
     }
 
-    let millis = if is_interval { parse_interval(text).map(i64::from) } else { parse_millis(text) };
+    let millis = if is_interval { parse_interval_in(text, release).map(i64::from) } else { parse_millis(text) };
     Some(match millis.and_then(|millis| u64::try_from(millis).ok()) {
         Some(millis) if millis % 1000 == 0 => format!("is read as {}s. {ADVICE}", millis / 1000),
         Some(millis) => format!("is read as {}. {ADVICE}", format_millis(millis)),
@@ -153,8 +156,8 @@ mod tests {
             ("1:30", "is no valid time"),
             ("2d", "is no valid time"),
         ];
-        check(|text| judge_time(text, true), &right, &wrong);
-        check(|text| judge_time(text, false), &["90s"], &[("PT90S", "is no valid time")]);
+        check(|text| judge_time(text, true, Release::OLDEST), &right, &wrong);
+        check(|text| judge_time(text, false, Release::OLDEST), &["90s"], &[("PT90S", "is no valid time")]);
     }
 
     #[test]

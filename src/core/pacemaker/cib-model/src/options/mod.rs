@@ -11,4 +11,4 @@ mod table;
 
 pub use metadata::{Description, format_metadata, metadata};
 pub use option::{ClusterOption, Daemon};
-pub use table::{ENABLE_ACL, IPC_LIMIT, SAFEGUARDS, all, find, of, resolve_new_names};
+pub use table::{ENABLE_ACL, IPC_LIMIT, SAFEGUARDS, all, find, of, old_names_in, preferred_name, resolve_new_names};

@@ -511,6 +511,19 @@ pub fn find(name: &str, release: Release) -> Option<ClusterOption> {
     all(release).find(|option| option.name == name)
 }
 
+/// Returns the name that a release prefers for the option that all code calls `name`.
+#[must_use]
+pub fn preferred_name(name: &'static str, release: Release) -> &'static str {
+    OPTIONS.iter().find(|option| option.name == name).and_then(|option| option.name_in(release)).unwrap_or(name)
+}
+
+/// Returns the options that a release has renamed, and that are only set under their old names.
+#[must_use]
+pub fn old_names_in(values: &BTreeMap<String, String>, release: Release) -> Vec<&'static str> {
+    let lacks_new_name = |option: &&ClusterOption| option.name_in(release).is_some_and(|new| !values.contains_key(new));
+    OPTIONS.iter().filter(lacks_new_name).map(|option| option.name).filter(|old| values.contains_key(*old)).collect()
+}
+
 /// Copies the values of options under their new names to the names that all code uses, if the release knows the new names.
 pub fn resolve_new_names(values: &mut BTreeMap<String, String>, release: Release) {
     for option in OPTIONS {

@@ -93,7 +93,8 @@ impl<'a> Context<'a> {
     /// (`pe__eval_op_expr()`).
     pub(crate) fn matches_operation(&self, document: &Document, expression: Element) -> bool {
         let Some((name, interval)) = self.operation else { return false };
-        let wanted = document.attribute(expression, "interval").map(crate::values::parse_interval);
+        let parse = |text| crate::values::parse_interval_in(text, self.now.release());
+        let wanted = document.attribute(expression, "interval").map(parse);
         wanted.is_none_or(|wanted| wanted == Some(interval)) && document.attribute(expression, "name") == Some(name)
     }
 

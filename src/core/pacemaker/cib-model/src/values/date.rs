@@ -14,8 +14,8 @@ pub struct DateTime {
     seconds: i32,
     /// Seconds to subtract for UTC.
     offset: i32,
-    /// Whether texts that are parsed relative to this time may have an offset without a space before it.
-    has_joined_offsets: bool,
+    /// The release whose syntax applies to texts that are parsed relative to this time.
+    release: Release,
 }
 
 /// The way in which a time is written.
@@ -34,7 +34,7 @@ pub enum Notation {
 impl DateTime {
     /// The beginning of 1970 in UTC.
     pub const EPOCH: DateTime =
-        DateTime { date: UtcDateTime::UNIX_EPOCH.date(), seconds: 0, offset: 0, has_joined_offsets: false };
+        DateTime { date: UtcDateTime::UNIX_EPOCH.date(), seconds: 0, offset: 0, release: Release::OLDEST };
 
     /// Seconds from the beginning of the year 1 to [`DateTime::EPOCH`].
     pub const SECONDS_BEFORE_EPOCH: i64 = 62_135_596_800;
@@ -49,14 +49,20 @@ impl DateTime {
             date,
             seconds: seconds.min(DAY - 1),
             offset,
-            has_joined_offsets: false,
+            release: Release::OLDEST,
         })
     }
 
-    /// Returns this time as the `now` with which [`DateTime::parse`] reads offsets as a release does. The default is 2.1.5's way.
+    /// Returns this time as the `now` with which [`DateTime::parse`] reads texts as a release does. The default is 2.1.5's way.
     #[must_use]
     pub fn for_release(self, release: Release) -> DateTime {
-        DateTime { has_joined_offsets: release.has(Change::OffsetsNeedNoSpace), ..self }
+        DateTime { release, ..self }
+    }
+
+    /// Returns the release that [`DateTime::for_release`] has set.
+    #[must_use]
+    pub fn release(&self) -> Release {
+        self.release
     }
 
     /// Parses a date, a time or both in a variant of ISO 8601 (`crm_time_new()`): `2005-05-01`, `20050501`, `2005-121`,
@@ -72,7 +78,12 @@ impl DateTime {
         if epoch && bytes.get(5).is_none_or(|byte| byte.is_ascii_whitespace() || *byte == b'/') {
             return Some(DateTime::EPOCH);
         }
-        let date = DateTime { date: parse_date(text)?, seconds: 0, offset: 0, ..*now };
+        let day = parse_date(text).or_else(|| parse_year(text).filter(|_| now.release.has(Change::YearsAreDates)))?;
+        if day.year() < 1 && now.release.has(Change::YearsArePositive) {
+            return None;
+        }
+
+        let date = DateTime { date: day, seconds: 0, offset: 0, ..*now };
         let behind = text.trim_start_matches(|c: char| c.is_ascii_digit() || matches!(c, '-' | 'W'));
         match behind.strip_prefix([' ', 'T']) {
             Some(time) => date.with_time(time, now),
@@ -84,7 +95,8 @@ impl DateTime {
     /// of `now`.
     fn with_time(self, text: &str, now: &DateTime) -> Option<DateTime> {
         let seconds = parse_time(text)?;
-        let separators: &[char] = if now.has_joined_offsets { &[' ', '+', '-'] } else { &[' '] };
+        let has_joined_offsets = now.release.has(Change::OffsetsNeedNoSpace);
+        let separators: &[char] = if has_joined_offsets { &[' ', '+', '-'] } else { &[' '] };
         let offset = match (text.contains('Z'), text.find(separators)) {
             (true, _) => 0,
             (false, Some(start)) => parse_offset(text[start..].trim_start())?,
@@ -277,6 +289,12 @@ fn parse_date(text: &str) -> Option<Date> {
         }
         _ => None,
     }
+}
+
+/// Parses a leading year without a month or a week, and returns its first day.
+fn parse_year(text: &str) -> Option<Date> {
+    let year = text.split([' ', 'T', '/']).next()?.parse().ok()?;
+    Date::from_ordinal_date(year, 1).ok()
 }
 
 /// Parses a time of day, up to 24:00:00, in seconds.

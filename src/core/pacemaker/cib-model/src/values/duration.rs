@@ -1,6 +1,7 @@
 //! Lengths of time: parsed from options, and formatted for the log.
 
 use crate::values::Span;
+use core_types::Release;
 
 const BLANKS: [char; 5] = [' ', '\t', '\n', '\r', '\u{c}'];
 /// Prefixes of units in the order in which they are tried, ignoring case. Milliseconds are the number times the first factor,
@@ -30,11 +31,17 @@ pub fn parse_millis(text: &str) -> Option<i64> {
 }
 
 /// Converts an interval to milliseconds (`crm_parse_interval_spec()`): a time as [`parse_millis`] reads it, or an ISO 8601
-/// duration. Returns `None` for invalid text.
+/// duration. Returns `None` for invalid text. Where a duration of a day or more is plausible, use [`parse_interval_in`].
 #[must_use]
 pub fn parse_interval(text: &str) -> Option<u32> {
+    parse_interval_in(text, Release::OLDEST)
+}
+
+/// Converts an interval to milliseconds as a release does. See [`Span::counted_seconds`].
+#[must_use]
+pub fn parse_interval_in(text: &str, release: Release) -> Option<u32> {
     let millis = if text.starts_with('P') {
-        Span::parse(text)?.counted_seconds().checked_mul(1000)?
+        Span::parse(text)?.counted_seconds(release).saturating_mul(1000)
     } else {
         parse_millis(text)?
     };

@@ -20,7 +20,7 @@ mod watchdog;
 
 pub use boolean::{is_true, parse_boolean};
 pub use date::{DateTime, Notation};
-pub use duration::{format_millis, format_millis_with, parse_interval, parse_millis};
+pub use duration::{format_millis, format_millis_with, parse_interval, parse_interval_in, parse_millis};
 pub use fraction::expand_fraction;
 pub use names::{compare_names, hash_name, meta_parameter, promotion_attribute};
 pub use node_name::NodeName;

@@ -78,10 +78,14 @@ impl Span {
         Span { days, seconds: self.seconds.rem_euclid(DAY.into()), ..self }
     }
 
-    /// Returns the seconds as the reference counts them (`crm_time_get_seconds()`): without the first day and the first year, and
-    /// with months of 30 days.
+    /// Returns the seconds as a release counts them (`crm_time_get_seconds()`), with months of 30 days. Before 3.0.4, the first day
+    /// and the first year are left out.
     #[must_use]
-    pub fn counted_seconds(self) -> i64 {
+    pub fn counted_seconds(self, release: Release) -> i64 {
+        if release.has(Change::IntervalsCountAllDays) {
+            return (self.years * 365 + self.months * 30 + self.days) * i64::from(DAY) + self.seconds;
+        }
+
         let years = (self.years - 1).max(0);
         let year_days = years * 365 + years / 4 - years / 100 + years / 400;
         (year_days + self.months.max(0) * 30 + (self.days - 1).max(0)) * i64::from(DAY) + self.seconds

@@ -51,7 +51,8 @@ fn of_fencing(bench: &Bench, members: &[&str]) -> Vec<Finding> {
     let status = &bench.status;
     if !status.options.fencing_enabled {
         let text = "Fencing is disabled: after a network split, resources can run twice and damage data";
-        let advice = "Configure a fence device or sbd, and set stonith-enabled=true";
+        let option = core_cib_model::options::preferred_name("stonith-enabled", status.input.release);
+        let advice = format!("Configure a fence device or sbd, and set {option}=true");
         return vec![Finding::new(Severity::Critical, "no-fencing", "stonith-enabled", text).advise(advice)];
     }
     let mut findings = Vec::new();

@@ -19,7 +19,8 @@ fn replacement(new: &Document) -> Request<'_> {
 /// Returns why the content of `new` is refused, however it is loaded.
 #[must_use]
 pub fn admission_refusal(current: &Document, new: &Document) -> Option<String> {
-    let failure = Cib::with_any_root(current.clone()).admit(&replacement(new)).err()?;
+    // the release only matters for XPaths
+    let failure = Cib::with_any_root(current.clone()).admit(&replacement(new), core_types::Release::OLDEST).err()?;
     Some(failure.answer.as_deref().and_then(refusal_reason).unwrap_or("it is invalid").to_owned())
 }
 

@@ -3,11 +3,16 @@
 use super::{CLIENT_NAME, OPERATION, Operation, UPDATE_RESULT};
 use core_xml::{Document, Element};
 
+/// The client name of `cibadmin --update-status`, whose user vouches for the change. Upstream trusts it since 3.0.3, and has no tool
+/// that uses it before.
+pub const STATUS_EDITOR: &str = "cibadmin_status";
+
 /// Names of the clients that keep nodes and states consistent: the daemons and some tools (`cib__client_triggers_refresh()`).
-const TRUSTED_CLIENTS: [&str; 21] = [
+const TRUSTED_CLIENTS: [&str; 22] = [
     "attrd",
     "attrd_updater",
     "cib",
+    STATUS_EDITOR,
     "crm_attribute",
     "crm_node",
     "crm_resource",
@@ -87,6 +92,7 @@ mod tests {
         for (client, operation, change, expected) in [
             ("cibadmin", "cib_delete", deleted, true),
             ("crm_node", "cib_delete", deleted, false),
+            ("cibadmin_status", "cib_apply_diff", deleted, false),
             ("pacemaker-controld", "cib_commit_transact", deleted, false),
             ("pacemaker-controld", "cib_replace", deleted, true),
             ("cibadmin", "cib_replace", "<change operation='modify' path='/cib'/>", false),

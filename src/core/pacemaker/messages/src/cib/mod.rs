@@ -11,7 +11,7 @@ mod reply;
 mod request;
 
 pub use error::CibError;
-pub use foreign::{changes_status, is_replacement, may_have_lost_states};
+pub use foreign::{STATUS_EDITOR, changes_status, is_replacement, may_have_lost_states};
 pub use login::login;
 pub use notification::{
     Kind, Notification, SECTIONS, SUBTYPE, UPDATE_RESULT, change, changes_in, concerns, patchset_in, replaced,

@@ -5,7 +5,7 @@ use super::{
     fence::unfence_for_device,
 };
 use crate::{ActionFlags, Draft, Key, OrderFlags, Reason};
-use core_cib_model::{status::names, values::format_millis};
+use core_cib_model::{status::names, values::format_millis_with};
 use core_status::{
     DeferredCheck, DefinitionId, Difference, Digests, Failures, History, HistoryEntry, NodeIndex, PARAMETER_CHANGE,
     RscFlags, RscId, Status, Task,
@@ -232,8 +232,8 @@ impl Recorded<'_> {
 
     fn remark_on_private_change(&mut self, entry: &HistoryEntry, task: &Task) {
         let status = &self.draft.status;
-        let (id, node, interval) =
-            (&status[self.rsc].id, &status[self.node].name, format_millis(entry.interval.into()));
+        let (id, node) = (&status[self.rsc].id, &status[self.node].name);
+        let interval = format_millis_with(entry.interval.into(), status.has(Change::TimesHaveSingleUnits));
         let magic = entry.view(&status.input.cib).magic().unwrap_or("<null>");
         self.draft.add_remark(format!(
             "Only 'private' parameters to {interval}-interval {task} for {id} on {node} changed: {magic}"
@@ -261,8 +261,11 @@ impl Recorded<'_> {
     /// Schedules the cancellation of a recorded recurring operation, after any stop of its resource. `reason` is for the log.
     fn cancel(&mut self, entry: &HistoryEntry, reason: &str) {
         self.draft.status.note(Level::Info, "pcmk__schedule_cancel", |status| {
-            let (interval, id, node) =
-                (format_millis(entry.interval.into()), &status[self.rsc].id, &status[self.node].name);
+            let (interval, id, node) = (
+                format_millis_with(entry.interval.into(), status.has(Change::TimesHaveSingleUnits)),
+                &status[self.rsc].id,
+                &status[self.node].name,
+            );
             format!("Recurring {interval}-interval {} for {id} will be stopped on {node}: {reason}", entry.task)
         });
 

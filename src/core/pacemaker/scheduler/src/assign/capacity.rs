@@ -54,7 +54,11 @@ impl Capacity {
 
 /// Records the free capacity of all nodes for users. `time` is `Original` or `Remaining`.
 pub(super) fn show_free(placing: &mut Placing<'_>, time: &'static str) {
+    let hides_bundles = placing.status.has(Change::BundleNodesShowNoCapacity);
     for node in placing.status.nodes.ids() {
+        if hides_bundles && placing.status.is_bundle_node(node) {
+            continue;
+        }
         placing.trace.show_capacity(time, node, &placing.assignments.free_capacity(node).0);
     }
 }

@@ -23,6 +23,9 @@ pub(super) fn read_bundle(status: &mut Status, rsc: RscId, element: Element) -> 
     let mut clone = None;
     if let Some(primitive) = status.input.cib.child(element, Some("primitive")) {
         containers.add_executor()?;
+        if containers.per_host == 1 && status.has(core_types::Change::ControlPortEndsUniqueness) {
+            status[rsc].flags.remove(RscFlags::UNIQUE);
+        }
         clone = Some(clone_primitive(status, rsc, &containers, primitive)?);
     }
     let instances = clone.map_or_else(Vec::new, |clone| status[clone].children.clone());

@@ -8,7 +8,7 @@ use crate::{
     Definition, DefinitionId, Discovery, Entry, Group, Kind, NoQuorumPolicy, NodeIndex, NodeIndices, Recovery,
     Resource, Role, RscFlags, RscId, Scores, Status, parse_at_least,
 };
-use core_cib_model::values::{INFINITY, is_true, parse_boolean, parse_interval, parse_score};
+use core_cib_model::values::{INFINITY, is_true, parse_boolean, parse_interval_in, parse_score};
 use core_types::Change;
 use core_types::Level;
 use core_xml::Element;
@@ -137,14 +137,15 @@ fn new_resource(status: &Status, definition: DefinitionId, parent: Option<RscId>
     }
     flags.set(RscFlags::FENCE_DEVICE, from.is_of_class("stonith"));
     flags |= requirements(status, meta("requires"), flags, is_connection && from.element == "primitive");
-    let mut failure_timeout = meta("failure-timeout").and_then(parse_interval).unwrap_or(0) / 1000;
+    let millis = |text: &str| parse_interval_in(text, status.input.release);
+    let mut failure_timeout = meta("failure-timeout").and_then(millis).unwrap_or(0) / 1000;
     let mut reconnect_interval = 0;
     let id = match instance {
         Some(number) => format!("{}:{number}", from.id),
         None => from.id.clone(),
     };
     if is_remote && let Some(interval) = status.parameters_of(from, None).get("reconnect_interval") {
-        reconnect_interval = parse_interval(interval).unwrap_or(0);
+        reconnect_interval = millis(interval).unwrap_or(0);
         failure_timeout = reconnect_interval / 1000;
     }
     Resource {

@@ -3,7 +3,7 @@
 use crate::{Input, NodeIndex, RscId, Status};
 use core_cib_model::{
     rules::{Agent, Context},
-    values::{parse_boolean, parse_interval},
+    values::{parse_boolean, parse_interval, parse_interval_in},
 };
 use core_xml::Element;
 use std::{borrow::Cow, collections::BTreeMap};
@@ -74,7 +74,7 @@ impl Operation {
         Operation {
             id: field("id").to_owned(),
             name: field("name").to_owned(),
-            interval: parse_interval(field("interval")).unwrap_or(0),
+            interval: parse_interval_in(field("interval"), input.release).unwrap_or(0),
             is_enabled: parse_boolean(field("enabled")) != Some(false),
             attributes: cib
                 .attributes(element)

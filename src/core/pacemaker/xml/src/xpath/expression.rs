@@ -18,6 +18,20 @@ pub(super) enum Expression {
     Path(Path),
 }
 
+impl Expression {
+    /// Returns whether each path of the expression ends with a step that only elements pass.
+    pub(super) fn is_for_elements(&self) -> bool {
+        match self {
+            Expression::Union(parts) => parts.iter().all(Expression::is_for_elements),
+            Expression::Path(path) => path
+                .steps
+                .last()
+                .is_some_and(|step| step.axis != Axis::Attribute && matches!(step.test, Test::Any | Test::Name(_))),
+            _ => false,
+        }
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Operator {
     Or,

@@ -35,6 +35,32 @@ const STEPS_MAX: u64 = 10_000_000;
 #[derive(Clone, Debug)]
 pub struct XPath(Expression);
 
+/// A node that an expression selects.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Match {
+    /// An element. The document counts as its root element.
+    Element(Element),
+    /// An attribute: its element and its name.
+    Attribute(Element, String),
+    /// A comment or a text.
+    Content {
+        /// The comment or text.
+        node: Element,
+        /// The element that contains it.
+        parent: Element,
+    },
+}
+
+impl Match {
+    /// Returns the element that is selected, or to which the selected node belongs.
+    #[must_use]
+    pub fn element(&self) -> Element {
+        match *self {
+            Match::Element(element) | Match::Attribute(element, _) | Match::Content { parent: element, .. } => element,
+        }
+    }
+}
+
 /// An error in an expression or its evaluation.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum XPathError {
@@ -90,13 +116,27 @@ impl XPath {
     /// # Errors
     /// See [`XPathError`].
     pub fn elements(&self, document: &Document) -> Result<Vec<Element>, XPathError> {
+        Ok(self.matches(document)?.iter().map(Match::element).collect())
+    }
+
+    /// Returns the matching nodes in document order. Returns nothing where [`XPath::elements`] does.
+    ///
+    /// # Errors
+    /// See [`XPathError`].
+    pub fn matches(&self, document: &Document) -> Result<Vec<Match>, XPathError> {
         let Value::Nodes(items) = Evaluation::new(document).evaluate_query(&self.0)? else { return Ok(Vec::new()) };
-        let element = |item: Item| match item {
-            Item::Document => Some(document.root()),
-            Item::Node(node) if document.name(node).is_some() => Some(node),
-            Item::Node(node) => document.parent(node),
-            Item::Attribute(node, _) => Some(node),
+        let convert = |item: Item| match item {
+            Item::Document => Some(Match::Element(document.root())),
+            Item::Node(node) if document.name(node).is_some() => Some(Match::Element(node)),
+            Item::Node(node) => Some(Match::Content { node, parent: document.parent(node)? }),
+            Item::Attribute(node, _) => Some(Match::Attribute(node, nodes::name(document, item).to_owned())),
         };
-        Ok(items.into_iter().filter_map(element).collect())
+        Ok(items.into_iter().filter_map(convert).collect())
+    }
+
+    /// Returns whether the expression's form shows that it selects only elements, whatever the document is.
+    #[must_use]
+    pub fn is_for_elements(&self) -> bool {
+        self.0.is_for_elements()
     }
 }

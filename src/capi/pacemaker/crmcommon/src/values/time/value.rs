@@ -60,7 +60,7 @@ impl Time {
     pub(super) fn seconds(self) -> i64 {
         match self {
             Time::Moment(moment) => moment.timestamp() + DateTime::SECONDS_BEFORE_EPOCH,
-            _ => self.span().counted_seconds(),
+            _ => self.span().counted_seconds(pacemaker_client::nearest_release()),
         }
     }
 
