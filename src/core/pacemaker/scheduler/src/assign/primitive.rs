@@ -53,9 +53,15 @@ fn note_choice(status: &mut Status, rsc: RscId, choice: Option<NodeIndex>) {
             let node = choice.map_or("no node", |node| &status[node].name);
             format!("Unmanaged resource {} assigned to {node}: {state}", status[rsc].id)
         });
-    } else if choice.is_some() || status.options.stop_all {
-        // The summary says what happens.
-    } else if !resource.is(RscFlags::ORPHAN) {
+        return;
+    }
+
+    // In these cases, the summary says what happens.
+    if choice.is_some() || status.options.stop_all {
+        return;
+    }
+
+    if !resource.is(RscFlags::ORPHAN) {
         status.note(Level::Info, ASSIGN, |status| format!("Resource {} cannot run anywhere", status[rsc].id));
     } else if !resource.running_on.is_empty() {
         status.note(Level::Info, ASSIGN, |status| format!("Stopping orphan resource {}", status[rsc].id));

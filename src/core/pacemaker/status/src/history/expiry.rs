@@ -68,11 +68,13 @@ fn age_of(status: &mut Status, rsc: RscId, node: NodeIndex, entry: &HistoryEntry
     {
         status.recheck.overdue.push(rsc);
         Age::Current
-    } else if status.recorded_failures(node, rsc).count == 0 {
-        Age::Expired
-    } else {
-        status.note_failures(node, rsc, status.recorded_failures(node, rsc).count, false);
+    } else if let count = status.recorded_failures(node, rsc).count
+        && count != 0
+    {
+        status.note_failures(node, rsc, count, false);
         Age::ExpiredWithCount
+    } else {
+        Age::Expired
     }
 }
 
