@@ -270,9 +270,6 @@ impl Executor {
                 context.decide(RemoteDecision::FinishPoke { number: pending, has_answered: result >= 0 });
             }
             Some(Call::List(Some(number))) => {
-                if let Some(node) = self.operation(number).map(|connecting| connecting.resource.clone()) {
-                    reply.into_iter().flat_map(Activation::all_in).for_each(|start| self.starts.add(&node, start));
-                }
                 context.decide(RemoteDecision::FinishConnecting { number, reply: reply.cloned() });
             }
             Some(Call::List(None)) => {
@@ -280,10 +277,17 @@ impl Executor {
                 let is_left_over = !context.settings.is_restarted && !context.settings.has_stopped_cleanly;
                 for activation in reply.into_iter().flat_map(Activation::all_in) {
                     context.evidence.record_activation(&context.own.name, &activation, is_left_over);
-                    self.starts.add(&context.own.name, activation);
+                    self.starts.add(&context.own.name, activation, context.settings.is_restarted);
                 }
             }
             Some(Call::Prepare | Call::Check | Call::Cancel(_)) | None => {}
+        }
+    }
+
+    /// Stores the starts that a remote node's executor has listed in a reply. See [`super::starts`].
+    pub(crate) fn add_remote_starts(&mut self, node: &str, reply: &Document, is_lost_in_crash: bool) {
+        for activation in Activation::all_in(reply) {
+            self.starts.add(node, activation, is_lost_in_crash);
         }
     }
 

@@ -109,7 +109,7 @@ impl Executor {
     /// Records the result of a pending operation, and removes the operation unless it is recurring.
     pub(super) fn record_pending_result(&mut self, number: u32, finished: Finished, context: &mut Context) {
         if let Some((.., locked_since)) = self.end_pending(number, finished.operation.interval == 0, context) {
-            match self.starts.take_second_probe(&finished) {
+            match self.starts.take_next_probe(&finished) {
                 Some(probe) => self.queue_operation(probe, locked_since, context),
                 None => self.record_result(finished, locked_since, context),
             }

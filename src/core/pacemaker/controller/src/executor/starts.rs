@@ -1,8 +1,10 @@
 //! Probes a resource as it was started, if this controller has not seen that start. Upstream has no counterpart.
 //!
 //! A probe is recorded with the parameters that it gets, so the configured ones would hide a change that still needs a restart. With
-//! those of the start, the scheduler sees the change, and the stop finds the old instance. If such a probe does not find the resource,
-//! it is repeated as configured: somebody may have started it by hand.
+//! those of the start, the scheduler sees the change, and the stop finds the old instance.
+//!
+//! Many agents find their resource with either. After a crash, the start's parameters then count, as they would have without it.
+//! An administrator who restarts Pacemaker may have applied the change by hand, so then the configured ones count, as with upstream.
 
 use crate::{
     context::Context,
@@ -11,37 +13,45 @@ use crate::{
 use core_agents::{ExecStatus, ocf};
 use core_messages::{departure::Departure, executor::Activation};
 use core_status::digested_parameters;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
+
+/// A node and a resource.
+type Subject = (String, String);
 
 /// How a resource was started.
 #[derive(Clone, Debug)]
 struct Start {
     agent: Agent,
     parameters: BTreeMap<String, String>,
-    /// The probe as the DC has ordered it, while the other one runs.
-    configured: Option<Operation>,
+    /// Whether a crash has erased it from the history.
+    is_lost_in_crash: bool,
 }
 
-/// The starts that executors have reported, by node and resource. Each is dropped with the resource's first operation or refresh.
+/// The starts that executors have reported.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Starts(BTreeMap<(String, String), Start>);
+pub(super) struct Starts {
+    /// Each is dropped with the resource's first operation or refresh.
+    unprobed: BTreeMap<Subject, Start>,
+    /// The probes that follow the running one, until one finds the resource.
+    next_probes: BTreeMap<Subject, VecDeque<Operation>>,
+}
 
-fn subject_of(operation: &Operation) -> (String, String) {
+fn subject_of(operation: &Operation) -> Subject {
     (operation.node.clone(), operation.resource.clone())
 }
 
 impl Starts {
-    /// Stores what the executor of a node has reported.
-    pub(super) fn add(&mut self, node: &str, activation: Activation) {
+    /// Stores what the executor of a node has reported. `is_lost_in_crash` says that a daemon's crash has erased the node's history.
+    pub(super) fn add(&mut self, node: &str, activation: Activation, is_lost_in_crash: bool) {
         let Activation { resource, class, provider, kind, parameters, .. } = activation;
         let agent = Agent { class: class.unwrap_or_default(), provider, kind: kind.unwrap_or_default() };
-        let start = Start { agent, parameters: digested_parameters(&parameters), configured: None };
-        self.0.insert((node.to_owned(), resource), start);
+        let start = Start { agent, parameters: digested_parameters(&parameters), is_lost_in_crash };
+        self.unprobed.insert((node.to_owned(), resource), start);
     }
 
-    /// Gives a probe the agent and the parameters of its resource's start, if the configuration has changed since.
+    /// Turns a probe into the first of several, if the configuration of its resource has changed since the start.
     pub(super) fn adjust(&mut self, operation: &mut Operation, context: &mut Context) {
-        let Some(mut start) = self.0.remove(&subject_of(operation)) else { return };
+        let Some(start) = self.unprobed.remove(&subject_of(operation)) else { return };
         let configured = digested_parameters(&operation.parameters);
         let has_changed = start.agent != operation.agent || start.parameters != configured;
         if !operation.is_probe() || !has_changed || !context.depart(Departure::EvidenceOutlivesHistory, operation.key())
@@ -49,29 +59,44 @@ impl Starts {
             return;
         }
 
-        start.configured = Some(operation.clone());
-        operation.agent.clone_from(&start.agent);
-        operation.parameters.retain(|name, _| !configured.contains_key(name));
-        operation.parameters.extend(start.parameters.clone());
-        self.0.insert(subject_of(operation), start);
+        let mut as_started = operation.clone();
+        as_started.agent = start.agent;
+        as_started.parameters.retain(|name, _| !configured.contains_key(name));
+        as_started.parameters.extend(start.parameters);
+
+        // The last probe is always the configured one, because a failure with outdated parameters must not be recorded.
+        let mut next = VecDeque::from([operation.clone()]);
+        if start.is_lost_in_crash {
+            *operation = as_started;
+        } else {
+            next.push_front(as_started);
+        }
+        self.next_probes.insert(subject_of(operation), next);
     }
 
-    /// Returns the probe that must run in place of a result, because the resource does not run as it was started.
-    pub(super) fn take_second_probe(&mut self, finished: &Finished) -> Option<Operation> {
+    /// Returns the probe that must run in place of a result that has not found the resource.
+    pub(super) fn take_next_probe(&mut self, finished: &Finished) -> Option<Operation> {
         let subject = subject_of(&finished.operation);
-        let is_answer = |probe: &Operation| probe.key == finished.operation.key;
-        let probe = self.0.get_mut(&subject)?.configured.take_if(|probe| is_answer(probe))?;
-        self.0.remove(&subject);
+        let probes = self.next_probes.get_mut(&subject)?;
+        let probe = probes.pop_front_if(|probe| probe.key == finished.operation.key)?;
 
         let is_active = matches!(finished.code, ocf::OK | ocf::PROMOTED | ocf::DEGRADED | ocf::DEGRADED_PROMOTED);
-        (!is_active || finished.status != ExecStatus::Done).then_some(probe)
+        let is_found = is_active && finished.status == ExecStatus::Done;
+        if is_found || probes.is_empty() {
+            self.next_probes.remove(&subject);
+        }
+        (!is_found).then_some(probe)
     }
 
     /// Drops the start of one resource on a node, or with `None` of all.
     pub(super) fn forget(&mut self, node: &str, resource: Option<&str>) {
-        match resource {
-            Some(resource) => drop(self.0.remove(&(node.to_owned(), resource.to_owned()))),
-            None => self.0.retain(|(on, _), _| on != node),
+        if let Some(resource) = resource {
+            let subject = (node.to_owned(), resource.to_owned());
+            self.unprobed.remove(&subject);
+            self.next_probes.remove(&subject);
+        } else {
+            self.unprobed.retain(|(on, _), _| on != node);
+            self.next_probes.retain(|(on, _), _| on != node);
         }
     }
 }

@@ -64,7 +64,8 @@ impl Remotes {
         let is_guest = operation.meta("container").is_some();
         let until = context.now.monotonic + timeout;
         let connection = self.connections.entry(node).or_default();
-        *connection = Connection { phase: Phase::Opening { number, until }, is_guest, ..Connection::default() };
+        let (phase, has_crashed) = (Phase::Opening { number, until }, connection.has_crashed);
+        *connection = Connection { phase, is_guest, has_crashed, ..Connection::default() };
         read_maintenance(context);
         self.try_to_connect(number, executor, context);
     }
@@ -151,6 +152,7 @@ impl Remotes {
         };
         connection.phase = Phase::Open;
         connection.known = Known::read(reply);
+        executor.add_remote_starts(node, reply, connection.has_crashed || context.settings.is_restarted);
         context.send(executor.report_running(node.clone(), context).message());
         context.decide(FencingDecision::ReviewWatchdogs);
         if is_migration {
@@ -331,6 +333,9 @@ impl Remotes {
         }
         if self.is_in_maintenance(node) {
             context.log(Level::Notice, FUNCTION, format!("Unmanaged Pacemaker Remote node {node} disconnected"));
+            if let Some(connection) = self.connections.get_mut(node) {
+                connection.has_crashed = !connection.is_leaving;
+            }
             self.drop_connection(node, executor, context);
             record_remote_down(node, context);
             return record_stopped_connection(node, executor, context);

@@ -161,6 +161,10 @@ fn handle_remote_client(
 fn handle_remote_shutdown(node: &str, remotes: &mut Remotes, context: &mut Context) {
     const FUNCTION: &str = "crmd_remote_proxy_cb";
     context.log(Level::Notice, FUNCTION, format!("{node} requested shutdown of its remote connection"));
+    if let Some(connection) = remotes.connections.get_mut(node) {
+        connection.is_leaving = true;
+    }
+
     if remotes.is_in_maintenance(node) {
         let text = format!("Remote resource for {node} is not managed so no ordered shutdown happening");
         context.log(Level::Notice, FUNCTION, text);

@@ -49,6 +49,10 @@ pub(super) struct Connection {
     pub(super) is_guest: bool,
     /// Whether the node was fenced. Nothing runs there, although the connection may seem to be open.
     pub(super) is_fenced: bool,
+    /// Whether the node has asked to shut down since this controller connected.
+    pub(super) is_leaving: bool,
+    /// Whether the last connection has ended in maintenance mode without that request.
+    pub(super) has_crashed: bool,
     /// The `stonith-watchdog-timeout` in the last check of the node's watchdog, and whether sbd was to guard the node.
     pub(super) last_check: Option<(Option<String>, bool)>,
     /// Whether its executor was last told that the node is in maintenance mode.

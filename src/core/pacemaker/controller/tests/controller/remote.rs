@@ -256,7 +256,7 @@ fn a_join_restores_the_state_of_a_remote_node() {
 #[test]
 fn a_new_connection_does_not_forget_the_active_resources_of_its_node() {
     let mut cluster = connected();
-    cluster.run(&[on_remote_node("db_start_0")]);
+    cluster.run(&[on_remote_node("db_start_0", "")]);
     cluster.finish("db_start_0", 0);
     cluster.restart(2);
 
@@ -281,7 +281,7 @@ fn the_loss_of_a_connection_is_only_a_failure_of_its_monitor() {
 #[test]
 fn a_refresh_of_all_nodes_deletes_the_history_of_a_disconnected_one() {
     let mut cluster = connected();
-    cluster.run(&[on_remote_node("db_start_0")]);
+    cluster.run(&[on_remote_node("db_start_0", "")]);
     cluster.finish("db_start_0", 0);
     cluster.change_configuration();
     cluster.run(&[on_connection("far_stop_0", "")]);
@@ -295,7 +295,7 @@ fn a_refresh_of_all_nodes_deletes_the_history_of_a_disconnected_one() {
 /// Returns a cluster that has closed the connection while `db` ran on its node, and has been refreshed since.
 fn abandoned(is_deleted: bool) -> Cluster {
     let mut cluster = connected();
-    cluster.run(&[on_remote_node("db_start_0")]);
+    cluster.run(&[on_remote_node("db_start_0", "")]);
     cluster.finish("db_start_0", 0);
     let disabled = "<meta_attributes id='m'><nvpair id='role' name='target-role' value='Stopped'/></meta_attributes>";
     cluster.configure("resources", &format!("<primitive id='far'>{disabled}</primitive>"));
@@ -353,7 +353,7 @@ fn the_fencing_of_a_remote_node_leaves_its_values_in_the_attribute_daemons() {
 #[test]
 fn a_connection_that_is_lost_after_a_refresh_leaves_its_resources_in_doubt() {
     let mut cluster = connected();
-    cluster.run(&[on_remote_node("db_start_0")]);
+    cluster.run(&[on_remote_node("db_start_0", "")]);
     cluster.finish("db_start_0", 0);
     cluster.request(2, "probe_again", "far");
     cluster.run_until_idle();
@@ -376,14 +376,14 @@ fn a_stop_waits_for_a_start_that_has_not_ended() {
 }
 
 /// Returns the action for an operation on the remote node.
-fn on_remote_node(key: &str) -> String {
-    operation(key, 2, "").replace("'n2' on_node_uuid='2'", "'far' on_node_uuid='far' router_node='n2'")
+pub(crate) fn on_remote_node(key: &str, more: &str) -> String {
+    operation(key, 2, more).replace("'n2' on_node_uuid='2'", "'far' on_node_uuid='far' router_node='n2'")
 }
 
 #[test]
 fn nothing_is_activated_on_another_node_unless_the_cib_has_its_entry() {
     let migration = operation("db_migrate_to_0", 2, "CRM_meta_migrate_source='n2' CRM_meta_migrate_target='n3'");
-    for action in [on_remote_node("db_start_0"), on_remote_node("db_promote_0"), migration] {
+    for action in [on_remote_node("db_start_0", ""), on_remote_node("db_promote_0", ""), migration] {
         for (loses_changes, refuses_changes) in [(false, false), (true, false), (false, true)] {
             let mut cluster = connected();
             (cluster.loses_changes, cluster.refuses_changes) = (loses_changes, refuses_changes);
@@ -406,7 +406,7 @@ fn a_dc_that_is_cut_off_activates_nothing_on_a_remote_node() {
     cluster.run_until_idle();
     // its own CIB manager answers, but the group has not delivered anything yet
     cluster.isolated.insert(1);
-    cluster.run(&[on_dc(on_remote_node("db_start_0"))]);
+    cluster.run(&[on_dc(on_remote_node("db_start_0", ""))]);
     cluster.report_controllers(&[1]);
     assert!(cluster.executors.runs.is_empty() && cluster.has_logged("Discarding attempt"));
 }
@@ -414,7 +414,7 @@ fn a_dc_that_is_cut_off_activates_nothing_on_a_remote_node() {
 #[test]
 fn a_join_restores_the_history_of_a_remote_node() {
     let mut cluster = connected();
-    cluster.run(&[on_remote_node("db_start_0")]);
+    cluster.run(&[on_remote_node("db_start_0", "")]);
     cluster.finish("db_start_0", 0);
     cluster.replace_without("//node_state[@id='far']");
     let code = cluster.read("//node_state[@id='far']//lrm_rsc_op[@id='db_last_0']", "rc-code");
@@ -424,7 +424,7 @@ fn a_join_restores_the_history_of_a_remote_node() {
 #[test]
 fn operations_on_a_remote_node_fail_as_soon_as_its_connection_is_lost() {
     let mut cluster = connected();
-    cluster.run(&[on_remote_node("db_start_0")]);
+    cluster.run(&[on_remote_node("db_start_0", "")]);
     assert_eq!(cluster.state(1), State::Running);
     cluster.with(2, |controller, now| controller.handle_remote_lost("far", now));
     cluster.run_until_idle();
@@ -460,7 +460,8 @@ fn clients_on_a_remote_node_reach_only_the_daemons_that_they_need() {
 #[test]
 fn a_remote_target_of_a_migration_is_probed_again_if_the_source_has_its_connection_and_is_fenced() {
     let mut cluster = connected();
-    cluster.run(&[on_remote_node("db_monitor_0").replace("<attributes ", "<attributes CRM_meta_op_target_rc='7' ")]);
+    cluster
+        .run(&[on_remote_node("db_monitor_0", "").replace("<attributes ", "<attributes CRM_meta_op_target_rc='7' ")]);
     cluster.finish("db_monitor_0", 7);
     cluster.change_configuration();
     cluster.run(&[operation("db_migrate_to_0", 2, "CRM_meta_migrate_source='n2' CRM_meta_migrate_target='far'")]);
@@ -476,8 +477,9 @@ fn a_remote_target_of_a_migration_is_probed_again_if_the_source_has_its_connecti
 fn a_remote_target_of_a_migration_is_probed_again_if_the_source_reboots_unfenced() {
     for has_migrated in [false, true] {
         let mut cluster = connected();
-        cluster
-            .run(&[on_remote_node("db_monitor_0").replace("<attributes ", "<attributes CRM_meta_op_target_rc='7' ")]);
+        cluster.run(&[
+            on_remote_node("db_monitor_0", "").replace("<attributes ", "<attributes CRM_meta_op_target_rc='7' ")
+        ]);
         cluster.finish("db_monitor_0", 7);
         cluster.change_configuration();
         let (key, route) = if has_migrated {
@@ -507,7 +509,7 @@ fn clients_on_a_remote_node_beyond_the_limit_are_refused() {
 }
 
 /// Returns a cluster whose remote node is connected, and in maintenance mode.
-fn in_maintenance() -> Cluster {
+pub(crate) fn in_maintenance() -> Cluster {
     let mut cluster = connected();
     let change = "<maintenance><node id='far' node_in_maintenance='1'/></maintenance>";
     let task = "operation='maintenance_nodes' operation_key='maintenance_nodes'";

@@ -1,7 +1,8 @@
 //! What a new controller learns from its executor about the resources that run there.
 
 use crate::{
-    cluster::{ALL, Cluster, first_dc, operation},
+    cluster::{ALL, Cluster, first_dc, operation, parse},
+    remote::{in_maintenance, on_connection, on_remote_node},
     safety::PROBE,
 };
 use core_controller::Controller;
@@ -16,7 +17,12 @@ fn reconfigured(mut cluster: Cluster) -> Cluster {
         &format!("<primitive id='db' class='ocf' provider='test' type='Test'>{port}</primitive>"),
     );
     cluster.set_option("stonith-enabled", "false");
-    cluster.executors.activations.push(Activation {
+    cluster.executors.activations.push(start_with_port_80());
+    cluster
+}
+
+fn start_with_port_80() -> Activation {
+    Activation {
         resource: "db".to_owned(),
         action: "start".to_owned(),
         user_data: format!("1:0:0:{}", first_dc().replace('1', "7")),
@@ -24,8 +30,7 @@ fn reconfigured(mut cluster: Cluster) -> Cluster {
         provider: Some("test".to_owned()),
         kind: Some("Test".to_owned()),
         parameters: [("port".to_owned(), "80".to_owned())].into(),
-    });
-    cluster
+    }
 }
 
 /// Returns that cluster after the controller of node 2 has crashed.
@@ -37,7 +42,11 @@ fn crashed() -> Cluster {
 
 /// Has `db` probed on node 2, with one exit code for each run of its agent. Returns the ports that the agent got.
 fn probe(cluster: &mut Cluster, codes: &[i32]) -> Vec<String> {
-    cluster.run(&[operation("db_monitor_0", 2, &format!("{PROBE} port='8080'"))]);
+    probe_with(cluster, operation("db_monitor_0", 2, &format!("{PROBE} port='8080'")), codes)
+}
+
+fn probe_with(cluster: &mut Cluster, action: String, codes: &[i32]) -> Vec<String> {
+    cluster.run(&[action]);
     codes.iter().for_each(|code| cluster.finish("db_monitor_0", *code));
     cluster.change_configuration();
     cluster.executors.runs.iter().map(|run| run.parameters["port"].clone()).collect()
@@ -66,6 +75,54 @@ fn a_resource_that_was_restarted_by_hand_is_found_by_a_second_probe() {
     assert_eq!(cluster.read("//lrm_rsc_op[@id='db_last_0']", "rc-code").as_deref(), Some("0"));
 }
 
+/// Returns that cluster after Pacemaker has been stopped and started on all nodes.
+fn restarted() -> Cluster {
+    let mut cluster = reconfigured(Cluster::new());
+    cluster.settings.has_run_since_boot = true;
+    let mut cluster = cluster.with_nodes(&ALL);
+    cluster.metadata = Some("<resource-agent/>");
+    cluster
+}
+
+#[test]
+fn a_restart_of_pacemaker_accepts_a_change_if_the_resource_is_found_with_it() {
+    let mut cluster = restarted();
+    assert_eq!(probe(&mut cluster, &[0]), ["8080"]);
+    assert!(!would_restart(&cluster));
+}
+
+#[test]
+fn a_restart_of_pacemaker_does_not_overlook_the_old_instance() {
+    let mut cluster = restarted();
+    assert_eq!(probe(&mut cluster, &[7, 0]), ["8080", "80"]);
+    assert!(would_restart(&cluster));
+
+    let mut cluster = restarted();
+    assert_eq!(probe(&mut cluster, &[7, 5, 7]), ["8080", "80", "8080"]);
+    assert_eq!(cluster.read("//lrm_rsc_op[@id='db_last_0']", "rc-code").as_deref(), Some("7"));
+}
+
+#[test]
+fn a_remote_node_keeps_a_change_pending_after_a_crash_and_not_after_a_restart() {
+    for (is_on_request, port) in [(false, "80"), (true, "8080")] {
+        let mut cluster = in_maintenance();
+        cluster.executors.activations.push(start_with_port_80());
+        if is_on_request {
+            let request = parse("<notify lrmd_ipc_op='shutdown_req' lrmd_ipc_session='0'/>");
+            cluster.with(2, |controller, now| controller.handle_executor_event(Some("far"), &request, now));
+        }
+        cluster.with(2, |controller, now| controller.handle_remote_lost("far", now));
+        cluster.run_until_idle();
+
+        cluster.run(&[on_connection("far_start_0", "")]);
+        cluster.with(2, |controller, now| controller.handle_remote_connected("far", Ok(()), now));
+        cluster.run_until_idle();
+
+        let action = on_remote_node("db_monitor_0", &format!("{PROBE} port='8080'"));
+        assert_eq!(probe_with(&mut cluster, action, &[0]), [port]);
+    }
+}
+
 #[test]
 fn a_refresh_or_the_switch_lets_a_probe_adopt_a_change() {
     let mut cluster = crashed();
@@ -85,12 +142,9 @@ fn what_outlives_a_cluster_restart_is_probed_before_the_unfencing() {
         Doubt::read_all(input).unwrap().iter().any(|doubt| doubt.was_fenced && doubt.node == "n2")
     };
 
-    let mut cluster = reconfigured(Cluster::new());
-    cluster.settings.has_run_since_boot = true;
-    let mut cluster = cluster.with_nodes(&ALL);
-    cluster.metadata = Some("<resource-agent/>");
+    let mut cluster = restarted();
     assert!(may_have_survived(&cluster));
-    probe(&mut cluster, &[7, 7]);
+    probe(&mut cluster, &[7, 7, 7]);
     assert!(cluster.doubts().is_empty());
 
     assert!(!may_have_survived(&crashed()));
