@@ -33,14 +33,14 @@ jobs:
           - make audit
           - make deb
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # a version has the number of commits
           persist-credentials: false
       - run: rustup component add clippy rustfmt
       - run: ${{ matrix.command }}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs-${{ strategy.job-index }}
           path: |
