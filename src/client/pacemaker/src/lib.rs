@@ -93,9 +93,10 @@ pub fn connect(service: &str, least: usize) -> Result<Client, ConnectError> {
 /// Does the same as [`connect`]. Fails if the daemon has not accepted the connection by the deadline.
 fn connect_until(service: &str, least: usize, deadline: Option<Instant>) -> Result<Client, ConnectError> {
     // Requests depend on the release. By then, the program may have cleared its environment or left the file system.
-    let _release = nearest_release();
+    let format = core_ipc::Format::of(nearest_release());
 
-    let client = Client::connect_until(service, least.max(default_buffer_size() as usize), deadline)?;
+    let buffer = least.max(default_buffer_size() as usize).max(format.buffer_min());
+    let client = Client::connect_until(service, buffer, deadline)?;
     verify_server_user(&client)?;
     Ok(client)
 }

@@ -59,6 +59,12 @@ impl Format {
         if self.is_newer { usize::MAX } else { buffer }
     }
 
+    /// Returns the size that an IPC buffer needs for this format, in bytes. Parts are as long whatever `PCMK_ipc_buffer` says.
+    #[must_use]
+    pub fn buffer_min(&self) -> usize {
+        if self.is_newer { BUFFER_DEFAULT as usize } else { 0 }
+    }
+
     /// Returns the flags that messages for the client get.
     #[must_use]
     pub fn accepted_offers(&self) -> Flags {
@@ -125,7 +131,8 @@ impl Format {
             return None;
         }
         let (id, flags, text) = disassemble(message)?;
-        let flags = flags.difference(Flags::COMPRESSED | Flags::TAKES_PARTS);
+        // a remote node's request has the flags of its first part
+        let flags = flags.difference(Flags::COMPRESSED | Flags::TAKES_PARTS | Flags::PART | Flags::LAST_PART);
         let chunks: Vec<&[u8]> = if text.is_empty() { vec![&[]] } else { text.chunks(TEXT_OF_PART_MAX).collect() };
         let last = chunks.len() - 1;
         let part = |(index, text): (usize, &&[u8])| {
@@ -230,6 +237,15 @@ mod tests {
         let whole = parts.into_iter().find_map(|part| received(&mut format, part)).unwrap();
         assert_eq!(whole.flags, Flags::SERVER_EVENT | Flags::TAKES_PARTS);
         assert_eq!(whole.text, text);
+    }
+
+    #[test]
+    fn a_relayed_request_does_not_keep_the_marks_of_its_former_parts() {
+        for marks in [Flags::PART, Flags::PART | Flags::LAST_PART] {
+            for text in ["<a/>".to_owned(), "a".repeat(2 * TEXT_OF_PART_MAX)] {
+                assert!(newer(7, Flags::PROXIED | marks, &text) == newer(7, Flags::PROXIED, &text), "{marks:?}");
+            }
+        }
     }
 
     #[test]

@@ -55,6 +55,8 @@ changes! {
     PlainHostMaps: [3, 0, 2];
     /// A name in `pcmk_delay_base` must be the target's whole name.
     DelaysNeedWholeNames: [3, 0, 2];
+    /// A random fencing delay can be as long as `pcmk_delay_max`, and not only a second less.
+    DelaysReachTheirMaximum: [3, 0, 2];
     /// The start or stop of a systemd unit ends with its job, and no longer with a check after a pause.
     UnitsEndWithJobs: [2, 1, 10], [3, 0, 1];
     /// Attribute managers announce that they confirm a message on request.
@@ -67,6 +69,8 @@ changes! {
     FlushIsGone: [3, 0, 0];
     /// The CIB manager evaluates `++` and `+=` only if the request has the option for it, and only in existing attributes.
     IncrementsOnRequest: [2, 1, 8];
+    /// A CIB that a DC sends with `cib_force_replace` replaces one with a higher `num_updates`.
+    SyncCanBeForced: [3, 0, 4];
     /// A modification of the CIB can no longer remove attributes with `__delete__`.
     MixedUpdatesAreGone: [3, 0, 0];
     /// An element that a modification adds with `cib_can_create` counts as a change of the configuration.

@@ -13,6 +13,8 @@ use std::{fmt, str::FromStr};
 const EXACT: &str = "-exact";
 /// What follows the release in the cluster option `dc-version` if the DC runs Systole.
 const OWN_BUILD: &str = "-systole-";
+/// Beginning of the file names of libcrmcommon.
+const LIBRARY: &str = "libcrmcommon.so.";
 /// Feature of a build in which `concurrent-fencing` is true by default.
 const CONCURRENT_FENCING: &str = "default-concurrent-fencing";
 /// Feature of a build in which `concurrent-fencing` is false by default.
@@ -138,6 +140,49 @@ impl Release {
     pub fn from_schemas(is_installed: impl Fn(&str) -> bool) -> Option<Release> {
         let newest = Release::KNOWN.into_iter().map(Release::schema).rfind(|schema| is_installed(schema))?;
         Release::KNOWN.into_iter().find(|release| release.schema() == newest)
+    }
+
+    /// Returns the release whose libcrmcommon has this file name, such as `libcrmcommon.so.68.2.1`. A later library with the
+    /// same soname counts as the newest known one.
+    #[must_use]
+    pub fn from_library(file: &str) -> Option<Release> {
+        let found = Version::parse(file.strip_prefix(LIBRARY)?)?;
+        let is_candidate = |library: Version| library.0[0] == found.0[0] && library <= found;
+        Release::KNOWN.into_iter().rfind(|release| is_candidate(release.library_version()))
+    }
+
+    /// Returns the soname of the release's libcrmcommon, such as `libcrmcommon.so.68`.
+    #[must_use]
+    pub fn library_soname(self) -> String {
+        format!("{LIBRARY}{}", self.library_version().0[0])
+    }
+
+    /// Returns the numbers in the file name of libcrmcommon. Upstream has changed them in each release.
+    fn library_version(self) -> Version {
+        Version(match self.version.0 {
+            [2, 1, ..=5] => [34, 10, 0],
+            [2, 1, 6] => [34, 11, 0],
+            [2, 1, 7] => [34, 12, 0],
+            [2, 1, 8] => [34, 13, 0],
+            [2, 1, 9] => [34, 13, 1],
+            [2, 1, 10] => [34, 14, 0],
+            [2, ..] => [34, 14, 1],
+            [3, 0, 0] => [68, 0, 0],
+            [3, 0, 1] => [68, 1, 0],
+            [3, 0, 2] => [68, 2, 0],
+            [3, 0, 3] => [68, 2, 1],
+            _ => [68, 2, 2],
+        })
+    }
+
+    /// Returns this release if it has the library of `installed`. Otherwise the distribution has moved on, and the result is
+    /// `installed` with the defaults that the distribution had chosen.
+    #[must_use]
+    pub fn updated_to(self, installed: Release) -> Release {
+        if self.library_version() == installed.library_version() {
+            return self;
+        }
+        Release { choices: self.choices, is_exact: self.is_exact, ..installed }
     }
 
     /// Returns the oldest release that accepts a CIB with this feature set, but no older one than this. Returns the newest one if
@@ -317,6 +362,26 @@ mod tests {
     }
 
     #[test]
+    fn each_release_is_recognized_by_its_library() {
+        for known in Release::KNOWN {
+            assert_eq!(Release::from_library(&format!("{LIBRARY}{}", known.library_version())), Some(known));
+        }
+        assert_eq!(Release::from_library("libcrmcommon.so.68.7.0"), Some(Release::NEWEST));
+        for file in ["libcrmcommon.so.34.9.0", "libcrmcommon.so.71.0.0", "libcrmcommon.so.68", "libcib.so.68.0.0"] {
+            assert_eq!(Release::from_library(file), None, "{file}");
+        }
+    }
+
+    #[test]
+    fn an_update_of_the_distribution_keeps_its_defaults() {
+        let recorded = features("2.1.8", "3.19.5", RED_HAT).unwrap();
+        assert_eq!(recorded.updated_to(release("2.1.9")), features("2.1.9", "3.19.6", RED_HAT).unwrap());
+
+        let later = features("3.0.9", "3.20.8", "").unwrap();
+        assert_eq!(later.updated_to(Release::NEWEST), later);
+    }
+
+    #[test]
     fn only_our_own_dc_has_the_fixes_for_all_releases() {
         let keeps_instances =
             |dc_version: &str| Release::OLDEST.for_dc(dc_version).has(Change::InstancesKeepTheirNodes);
@@ -339,7 +404,7 @@ mod tests {
             ("2.1.5", "3.0.9", "2.1.5"),
             ("2.1.5", "3.20.0", "3.0.0"),
             ("3.0.1", "3.19.0", "3.0.1"),
-            ("2.1.5", "9.0.0", "3.0.3"),
+            ("2.1.5", "9.0.0", "3.0.4"),
         ] {
             assert_eq!(release(own).for_feature_set(cib), release(used), "{own} with {cib}");
         }
