@@ -450,26 +450,36 @@ impl Manager {
     }
 
     fn notify_those(&mut self, is_meant: impl Fn(&Client) -> bool, message: &Document) {
-        let (mut to, mut remote, mut buffer) = (Vec::new(), Vec::new(), usize::MAX);
+        let (mut in_parts, mut whole, mut remote) = (Vec::new(), Vec::new(), Vec::new());
+        let mut buffer = usize::MAX;
         for (id, client) in self.clients.iter().filter(|(_, client)| is_meant(client)) {
             match client.identity.channel {
+                Channel::Local { buffer: usize::MAX, .. } => in_parts.push(*id),
                 Channel::Local { buffer: own, .. } => {
-                    to.push(*id);
+                    whole.push(*id);
                     buffer = buffer.min(own);
                 }
                 Channel::Remote { .. } => remote.push(*id),
             }
         }
-        if to.is_empty() && remote.is_empty() {
+        if in_parts.is_empty() && whole.is_empty() && remote.is_empty() {
             return;
         }
+
+        // The small buffer of one subscriber must not keep a notification from those that take any length.
         let text = self.text_of(message);
         self.send_remote(&remote, &text);
+        self.notify_local(in_parts, &text, usize::MAX);
+        self.notify_local(whole, &text, buffer);
+    }
+
+    /// Sends local clients an event of at most `buffer` bytes. Logs an error if the text does not fit.
+    fn notify_local(&mut self, to: Vec<ClientId>, text: &str, buffer: usize) {
         if to.is_empty() {
             return;
         }
         let id = self.next_event_id();
-        match core_ipc::encode(&text, id, Flags::SERVER_EVENT, buffer) {
+        match core_ipc::encode(text, id, Flags::SERVER_EVENT, buffer) {
             Ok(bytes) => {
                 let bytes: Rc<[u8]> = bytes.into();
                 self.actions.extend(to.into_iter().map(|to| Action::Event(to, bytes.clone())));

@@ -597,3 +597,18 @@ fn an_option_that_a_modification_creates_applies_at_once() {
     table.request_text(ONE, &command("cib_modify", 4096 | 8, "cib_section='crm_config'", option));
     assert!(table.request(OTHER, "cib_query", "", "").contains("cib_rc=\"-13\""));
 }
+
+#[test]
+fn a_subscriber_that_takes_parts_gets_a_notification_that_is_too_long_for_another() {
+    let mut table = Table::new();
+    let subscribe = "<c cib_op=\"cib_notify\" cib_notify_type=\"cib_diff_notify\" cib_notify_activate=\"1\"/>";
+    table.send(OTHER, 1, RESPONSE | Flags::TAKES_PARTS, subscribe);
+    table.send(READER, 1, RESPONSE, subscribe);
+
+    // hardly compressible
+    let noise: Vec<String> = (0..30_000_u64).map(|n| n.wrapping_mul(0x9e37_79b9_7f4a_7c15).to_string()).collect();
+    let primitive = format!("<primitive id='a' class='ocf' type='Dummy' description='{}'/>", noise.concat());
+    let actions = table.send(ONE, 2, RESPONSE, &command("cib_create", 4096, "cib_section=\"resources\"", &primitive));
+    assert_eq!(received(&actions, OTHER).len(), 1);
+    assert_eq!(received(&actions, READER).len(), 0);
+}

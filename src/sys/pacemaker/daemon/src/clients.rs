@@ -154,7 +154,7 @@ impl Connections {
         }
     }
 
-    /// Limits the messages for all clients to the configured buffer size, even if a client has larger buffers.
+    /// Limits the messages for clients that take no parts to the configured buffer size, even if they have larger buffers.
     #[must_use]
     pub fn with_configured_limit(self) -> Connections {
         Connections { message_limit: Some(self.environment.buffer as usize), ..self }
@@ -331,9 +331,11 @@ impl Connections {
     /// Encodes the text of a message and sends it to a client.
     ///
     /// # Errors
-    /// [`EncodeError`] if the text is too long even with compression. A client that has gone has no room for any text.
+    /// [`EncodeError`] if the client takes no parts, and the text is too long even with compression. A client that has gone has
+    /// no room for any text.
     pub fn try_send_text(&self, to: ClientId, delivery: Delivery, text: &str) -> Result<(), EncodeError> {
-        let limit = self.message_limit.unwrap_or_else(|| self.max_message(to));
+        let buffer = self.message_limit.unwrap_or_else(|| self.max_message(to));
+        let limit = self.clients.borrow().get(&to).map_or(buffer, |client| client.format.limit(buffer));
         let flags =
             Flags::SERVER_FREE | self.with_client(to, |client| client.format.accepted_offers()).unwrap_or_default();
         match delivery {

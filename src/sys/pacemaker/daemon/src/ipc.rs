@@ -287,7 +287,8 @@ async fn serve_client<S: Service>(service: &Rc<S>, id: ClientId, socket: &Readab
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Logger;
+    use crate::{Delivery, Logger};
+    use core_ipc::{Flags, Format, TEXT_MAX, decode, encode};
     use std::collections::BTreeSet;
     use std::sync::{
         Arc,
@@ -366,6 +367,61 @@ mod tests {
         let test = async {
             serve(&service, sockets);
             assert_eq!(tokio::task::spawn_blocking(client).await.unwrap(), REQUESTS);
+        };
+        tokio::task::LocalSet::new().run_until(test).await;
+    }
+
+    /// Answers each request with a text that is longer than any buffer, also after compression.
+    struct Large(Connections);
+
+    impl Large {
+        fn text() -> String {
+            (0..100_000_u64).map(|number| number.wrapping_mul(0x9e37_79b9_7f4a_7c15).to_string()).collect()
+        }
+    }
+
+    impl Service for Large {
+        const ACCEPT_FUNCTION: &'static str = "";
+
+        fn connections(&self) -> &Connections {
+            &self.0
+        }
+
+        fn handle_request(self: &Rc<Self>, request: Request) {
+            for delivery in [Delivery::Reply(7), Delivery::Event] {
+                self.0.try_send_text(request.client, delivery, &Large::text()).unwrap();
+            }
+        }
+    }
+
+    #[tokio::test]
+    async fn a_client_that_takes_parts_gets_replies_and_events_beyond_its_buffer() {
+        let environment = Environment { log_file: None, facility: None, ..Environment::read("test") };
+        let logger = Rc::new(Logger::open(c"test", &environment, &[], 0));
+        let name = format!("systole-parts-{}", std::process::id());
+        let sockets = bind(&[&name], &environment).unwrap();
+        let service = Rc::new(Large(Connections::new(environment, logger).with_configured_limit()));
+
+        let client = move || {
+            let mut format = Format::of("3.0.1".parse().unwrap());
+            let client = sys_qb::Client::connect(&name, format.buffer_min()).unwrap();
+            let request = encode("<a/>", 7, Flags::CLIENT_RESPONSE, usize::MAX).unwrap();
+            client.send(&[&format.parts(&request).unwrap()[0]]).unwrap();
+
+            let mut buffer = vec![0; client.max_message()];
+            [sys_qb::Client::receive, sys_qb::Client::event].map(|next| {
+                loop {
+                    let length = next(&client, &mut buffer, 60_000).unwrap();
+                    let mut message = buffer[..length].to_vec();
+                    if format.receive(&mut message) {
+                        break decode(&message, TEXT_MAX).unwrap().text == Large::text();
+                    }
+                }
+            })
+        };
+        let test = async {
+            serve(&service, sockets);
+            assert_eq!(tokio::task::spawn_blocking(client).await.unwrap(), [true, true]);
         };
         tokio::task::LocalSet::new().run_until(test).await;
     }
