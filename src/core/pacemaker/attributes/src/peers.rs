@@ -130,11 +130,11 @@ impl Attributes {
             removed.iter().for_each(|old| self.remotes.record_change(Change { value: None, ..old.update.clone() }));
         }
         let has_values = removed.iter().any(|removed| removed.update.value.is_some());
-        if let Some(id) = self.nodes.id_of(host, self.remotes.has(host))
-            && has_values
-            && !is_member
-            && self.is_writer()
-        {
+        let Some(id) = self.nodes.id_of(host, self.remotes.has(host)).filter(|_| has_values && !is_member) else {
+            return;
+        };
+        self.remotes.record_unerased(host);
+        if self.is_writer() {
             self.outbox.push_purge(id);
         }
     }

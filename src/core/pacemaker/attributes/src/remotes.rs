@@ -24,6 +24,8 @@ pub(crate) struct Remotes {
     has_merged: bool,
     /// The nodes whose values were all removed before that.
     emptied: BTreeSet<String>,
+    /// The nodes whose values were all removed, and may still be in the CIB.
+    unerased: BTreeSet<String>,
 }
 
 /// The remote nodes about which two tables differ, by [`key`].
@@ -56,6 +58,18 @@ impl Remotes {
         if !self.has_merged && self.emptied.len() < REMOTES_MAX {
             self.emptied.insert(key(host));
         }
+    }
+
+    /// Records that the CIB may still have the removed values of a node.
+    pub(crate) fn record_unerased(&mut self, host: &str) {
+        if self.unerased.len() < REMOTES_MAX {
+            self.unerased.insert(key(host));
+        }
+    }
+
+    /// Removes and returns the nodes of [`Remotes::record_unerased`].
+    pub(crate) fn take_unerased(&mut self) -> BTreeSet<String> {
+        std::mem::take(&mut self.unerased)
     }
 
     /// Records the new value of a remote node for the backup.

@@ -132,6 +132,7 @@ impl Attributes {
         let own = stored.get(self.own.node.to_string().as_str()).into_iter().flat_map(BTreeMap::keys);
         let strays = own.filter(|name| self.table.value(name, &self.own.name).is_none());
         self.strays.set(strays.map(|name| (*name).to_owned()).collect(), now.monotonic);
+        self.erase_removed_remotes(&stored);
         if self.is_writer() {
             let offline: Vec<&str> = stored.keys().copied().filter(|id| self.nodes.is_offline(id)).collect();
             for command in offline.into_iter().filter_map(cib::delete_offline) {
@@ -148,6 +149,24 @@ impl Attributes {
                 }
             }
             self.queue_all(Need::IfChanged);
+        }
+    }
+
+    /// Deletes what a lost writer has left in the CIB of the values of removed remote nodes. Since Pacemaker 3.0.2, upstream's
+    /// controllers leave that to the writer, and a remaining `terminate` would have the node fenced again.
+    fn erase_removed_remotes(&mut self, stored: &BTreeMap<&str, BTreeMap<&str, cib::Stored<'_>>>) {
+        for host in self.remotes.take_unerased() {
+            let Some(id) = self.nodes.id_of(&host, true) else { continue };
+            let names = stored.get(id.as_str()).into_iter().flat_map(BTreeMap::keys).copied();
+            let leftovers: Vec<&str> = names.filter(|name| self.table.value(name, &host).is_none()).collect();
+
+            if self.is_writer() && self.awaited.is_empty() {
+                for name in leftovers {
+                    self.add_action(Action::Delete(cib::delete_value(&id, name)));
+                }
+            } else if !leftovers.is_empty() {
+                self.remotes.record_unerased(&host);
+            }
         }
     }
 

@@ -140,3 +140,23 @@ fn a_writer_of_another_release_changes_the_existing_pair() {
         assert_eq!(group.stored(group.name(1 - writer), "link:0"), Some("down"));
     }
 }
+
+/// Since 3.0.2, upstream's controller only asks for the removal, and deletes nothing in the CIB.
+#[test]
+fn the_next_writer_erases_a_removed_remote_node_if_the_former_one_is_lost() {
+    let remote = |name| Change { host: Some("r1".to_owned()), is_remote: true, ..update(name, "1") };
+    let mut group = Group::of_releases(&["3.0.3", "3.0.3"]);
+    group.add_remote("r1");
+    group.request(0, &remote("terminate"));
+    let writer = group.writers()[0];
+    let other = 1 - writer;
+
+    group.freeze(writer, true);
+    group.remove_peer(other, "r1");
+    group.request(other, &remote("new"));
+    assert_eq!(group.stored("r1", "terminate"), Some("1"));
+
+    group.kill(writer);
+    group.pass_seconds(10);
+    assert_eq!(group.names_in_cib("r1"), ["new"]);
+}
