@@ -330,9 +330,12 @@ impl Manager {
         let before = self.version();
         let is_whole =
             context.operation == Operation::Replace && request.data.is_some_and(|(data, top)| is_cib(data, top));
+        // Upstream's nodes take a forced CIB. If this one kept its later updates, it would refuse their repairs, too.
+        let is_forced = self.setup.release.has(core_types::Change::SyncCanBeForced)
+            && messages::is_true(context.request, messages::FORCE_REPLACE);
         // the changes of an incomplete or different status do not make it newer than that of the other nodes
-        let updates =
-            (is_whole && has_version && (self.is_from_disk || is_repair)).then(|| self.cib.set_num_updates("0"));
+        let ignores_updates = is_whole && has_version && (self.is_from_disk || is_repair || is_forced);
+        let updates = ignores_updates.then(|| self.cib.set_num_updates("0"));
         let earlier = self.note_sights(context.system);
         let result = perform(&mut self.cib, versioning);
         match (&result, updates) {

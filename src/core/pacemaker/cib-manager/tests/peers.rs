@@ -23,8 +23,11 @@ fn manager() -> Manager {
 }
 
 fn manager_of(cib: Cib) -> Manager {
-    let setup =
-        Setup { host: "n1".into(), alone: false, user: "root".to_owned(), release: core_types::Release::OLDEST };
+    manager_in(cib, core_types::Release::OLDEST)
+}
+
+fn manager_in(cib: Cib, release: core_types::Release) -> Manager {
+    let setup = Setup { host: "n1".into(), alone: false, user: "root".to_owned(), release };
     let mut manager = Manager::new(cib, None, setup, &DateTime::EPOCH);
     let identity = ClientIdentity {
         uuid: "c-1".to_owned(),
@@ -123,6 +126,26 @@ fn after_a_missed_patch_the_cib_is_requested_again_if_no_reply_comes() {
     assert!(receive_from_n2(&mut manager, &patch(8, 9)).is_empty());
     let cib = manager.cib().document();
     assert_eq!(cib.attribute(cib.root(), "epoch"), Some("9"));
+}
+
+#[test]
+fn since_3_0_4_a_forced_cib_is_taken_despite_fewer_updates_but_not_with_a_lower_epoch() {
+    let whole = |is_forced: bool, epoch: u32, updates: u32| {
+        format!(
+            "<copy t='cib' cib_op='cib_replace' original_cib_op='cib_sync' cib_update='true' cib_force_replace='{is_forced}'>\
+             <cib_calldata><cib admin_epoch='0' epoch='{epoch}' num_updates='{updates}'><configuration/><status/></cib>\
+             </cib_calldata></copy>"
+        )
+    };
+    for (release, is_forced, epoch, updates) in
+        [("3.0.4", true, 8, "3"), ("3.0.4", false, 8, "7"), ("3.0.4", true, 7, "7"), ("3.0.3", true, 8, "7")]
+    {
+        let mut manager = manager_in(Cib::empty("none", 5, core_types::Release::OLDEST), release.parse().unwrap());
+        receive_from_n2(&mut manager, &whole(false, 8, 7));
+        receive_from_n2(&mut manager, &whole(is_forced, epoch, 3));
+        let cib = manager.cib().document();
+        assert_eq!(cib.attribute(cib.root(), "num_updates"), Some(updates), "{release}, {is_forced}, {epoch}");
+    }
 }
 
 #[test]

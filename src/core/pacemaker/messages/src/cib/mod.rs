@@ -93,6 +93,8 @@ pub const RC: &str = "cib_rc";
 pub const UNSAVED: &str = "cib_unsaved";
 /// Result of a refused upgrade.
 pub const UPGRADE_RC: &str = "cib_upgrade_rc";
+/// Whether a whole CIB replaces one with more updates, too (since 3.0.4).
+pub const FORCE_REPLACE: &str = "cib_force_replace";
 /// Number of a request for digests.
 pub const PING_ID: &str = "cib_ping_id";
 /// Digest of a CIB.
