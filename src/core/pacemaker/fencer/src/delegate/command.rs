@@ -179,7 +179,8 @@ impl Delegate {
             base = max;
         }
         let span = u128::try_from(max - base).unwrap_or(0);
-        let random = if span > 0 { i32::try_from(now.random % span).unwrap_or(0) } else { 0 };
+        let choices = span + u128::from(self.release.has(core_types::Change::DelaysReachTheirMaximum));
+        let random = if span > 0 { i32::try_from(now.random % choices).unwrap_or(0) } else { 0 };
         let delay = requested.saturating_add(base).saturating_add(random);
         if delay > 0 {
             let text = format!(

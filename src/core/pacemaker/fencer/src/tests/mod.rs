@@ -58,8 +58,12 @@ struct Simulation {
 
 impl Simulation {
     fn new() -> Simulation {
+        Simulation::of_release(core_types::Release::default())
+    }
+
+    fn of_release(release: core_types::Release) -> Simulation {
         let mut sim = Simulation {
-            fencer: Fencer::new(Settings { node: "me".into(), is_alone: true, ..Settings::default() }),
+            fencer: Fencer::new(Settings { node: "me".into(), is_alone: true, release, ..Settings::default() }),
             panics: 0,
             now: Duration::from_secs(100),
             random: 0,

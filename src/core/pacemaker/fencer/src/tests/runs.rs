@@ -102,6 +102,17 @@ fn delayed_actions_let_others_pass() {
 }
 
 #[test]
+fn since_3_0_2_a_random_delay_can_reach_its_maximum() {
+    for (release, delay) in [("3.0.1", " for 3s "), ("3.0.2", " for 5s ")] {
+        let mut sim = Simulation::of_release(release.parse().unwrap());
+        assert!(sim.add("a", &[("pcmk_delay_base", "3"), ("pcmk_delay_max", "5")]).is_success());
+        sim.random = 2;
+        sim.fence(ONE, "n1", "off");
+        assert!(sim.log.iter().any(|line| line.contains(delay)), "{release}: {:?}", sim.log);
+    }
+}
+
+#[test]
 fn a_requested_delay_is_only_for_the_first_device() {
     let mut sim = with_devices(&[("a", &[("pcmk_off_retries", "1")]), ("b", &[])]);
     let request = Request::Fence { target: "n1".into(), action: "off".into(), tolerance: 0, delay: 2 };
