@@ -15,20 +15,20 @@ use crate::{
 };
 use core_diagnosis::{Certainty, Disruption, Readiness};
 use core_status::printable;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// Renders the beginning of a page.
-pub(super) fn render_top(title: &str) -> Markup {
+pub(super) fn render_top(title: &str) -> Html {
     html! { div.title { h1 { (render_text(title)) } } }
 }
 
 /// Returns the page that says why there is no answer.
-pub(crate) fn refusal(reason: &str) -> Markup {
+pub(crate) fn refusal(reason: &str) -> Html {
     html! { (render_top("No answer")) (render_banner(reason, Tone::Neutral)) }
 }
 
 /// Renders why something is not tested. All but the first reasons are folded.
-fn render_reasons(reasons: &[String]) -> Markup {
+fn render_reasons(reasons: &[String]) -> Html {
     let (shown, folded) = reasons.split_at(reasons.len().min(2));
     html! {
         @for reason in shown { small { (render_text(reason)) } }
@@ -39,7 +39,7 @@ fn render_reasons(reasons: &[String]) -> Markup {
 }
 
 /// Renders the results of `verify` on each node, the worst first, and their times.
-fn render_readiness(readiness: &Readiness) -> Markup {
+fn render_readiness(readiness: &Readiness) -> Html {
     let render_results = |node: &str| {
         let mut open: Vec<_> =
             readiness.tests(node).filter(|(_, test)| test.certainty != Certainty::NoDefect).collect();
@@ -68,7 +68,7 @@ fn render_readiness(readiness: &Readiness) -> Markup {
 }
 
 /// Returns the page with the findings of a check, and what follows each fault.
-pub(crate) fn check(checked: &Checked) -> Markup {
+pub(crate) fn check(checked: &Checked) -> Html {
     let rows = html! {
         @for outlook in &checked.outlooks {
             tr {
@@ -92,12 +92,12 @@ pub(crate) fn check(checked: &Checked) -> Markup {
 }
 
 /// Renders a link to the preview of a node's standby.
-pub(super) fn render_standby_link(node: &str, text: &str) -> Markup {
+pub(super) fn render_standby_link(node: &str, text: &str) -> Html {
     html! { a href={ "/standby/" (percent_encode(node)) } { (render_text(text)) } }
 }
 
 /// Returns the page that offers previews of each node's standby, and of the shadow CIBs with these names.
-pub(crate) fn shadows(report: &Report, names: &[String]) -> Markup {
+pub(crate) fn shadows(report: &Report, names: &[String]) -> Html {
     html! {
         (render_top("What will this change do?"))
         ul.plain {
@@ -115,7 +115,7 @@ pub(crate) fn shadows(report: &Report, names: &[String]) -> Markup {
     }
 }
 
-fn render_disruptions(title: &str, disruptions: &[Disruption]) -> Markup {
+fn render_disruptions(title: &str, disruptions: &[Disruption]) -> Html {
     let rows = html! {
         @for disruption in disruptions {
             tr {
@@ -129,7 +129,7 @@ fn render_disruptions(title: &str, disruptions: &[Disruption]) -> Markup {
 }
 
 /// Returns the page with the effects of a change.
-pub(crate) fn preview(name: &str, previewed: &Previewed) -> Markup {
+pub(crate) fn preview(name: &str, previewed: &Previewed) -> Html {
     let preview = &previewed.preview;
     html! {
         (render_top(&format!("Preview of {name}")))
@@ -144,7 +144,7 @@ pub(crate) fn preview(name: &str, previewed: &Previewed) -> Markup {
 }
 
 /// Returns the page about a resource: what happens to it now in a sentence, and the explanation of its scores.
-pub(crate) fn resource(id: &str, (summary, scores): &(String, String)) -> Markup {
+pub(crate) fn resource(id: &str, (summary, scores): &(String, String)) -> Html {
     let scores = html! {
         p.note { "What the score on each node consists of, and what requires each action. Resources go to the node with the highest score." }
         pre.scroll tabindex="0" { (scores.lines().map(printable).collect::<Vec<_>>().join("\n")) }
@@ -158,7 +158,7 @@ pub(crate) fn resource(id: &str, (summary, scores): &(String, String)) -> Markup
 }
 
 /// Returns the page that explains a resource's last stop or move, or a node's last fencing.
-pub(crate) fn why(id: &str, paragraphs: &[String]) -> Markup {
+pub(crate) fn why(id: &str, paragraphs: &[String]) -> Html {
     html! {
         (render_top(&format!("What happened to {id}?")))
         section.card.prose { @for paragraph in paragraphs { p { (render_text(paragraph)) } } }

@@ -11,7 +11,7 @@ use crate::{
 };
 use core_diagnosis::{Certainty, Readiness, Severity, Subject};
 use core_status::{printable, without_instance};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 /// Number of nodes up to which cells have room for words.
@@ -75,7 +75,7 @@ impl Mark {
         Look { class, symbol, label }
     }
 
-    fn render(self) -> Markup {
+    fn render(self) -> Html {
         let Look { class, symbol, label } = self.look();
         html! { span.mark.(class) { i aria-hidden="true" { (symbol) } span { (label) } } }
     }
@@ -107,7 +107,7 @@ impl Cell {
         [Mark::Broken, Mark::FailedBefore].into_iter().find(|mark| self.marks.contains(mark))
     }
 
-    fn render(&self) -> Markup {
+    fn render(&self) -> Html {
         // The focus shows the title. The Tab key skips the cells that need no explanation.
         let is_plain = self.shown().all(Mark::is_running);
         html! { td title=(printable(&self.details.join("; "))) tabindex=(if is_plain { "-1" } else { "0" }) { @for mark in self.shown() { (mark.render()) } } }
@@ -153,7 +153,7 @@ impl Line<'_> {
         self.state().map_or(of_cells, |(_, tone)| tone.max(of_cells))
     }
 
-    fn render(&self) -> Markup {
+    fn render(&self) -> Html {
         let resource = self.row.first;
         let id = without_instance(&resource.id);
         let holders = self.row.holders();
@@ -277,7 +277,7 @@ impl<'a> Grid<'a> {
         (format!("{running} of {}", self.lines.len()), worst.filter(|tone| *tone > Tone::Neutral).unwrap_or(Tone::Good))
     }
 
-    pub(super) fn render(&self) -> Markup {
+    pub(super) fn render(&self) -> Html {
         let nodes = &self.report.nodes;
         let is_dense = nodes.len() > SPACIOUS_MAX;
         let is_long = self.lines.len() > SHORT_MAX;

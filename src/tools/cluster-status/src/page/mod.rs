@@ -19,7 +19,7 @@ use core_diagnosis::Severity;
 use core_messages::fencer::{HistoryEntry, State};
 use core_status::printable;
 use grid::Grid;
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 use parts::{
     Tone, percent_encode, render_badge, render_banner, render_card, render_findings, render_folded, render_link,
     render_list, render_table, render_text,
@@ -34,7 +34,7 @@ const NAVIGATION: [(&str, &str); 4] =
 
 /// Returns a whole HTML page around `content`. `section` is the route that the navigation highlights, if any. The script keeps the
 /// overview and the check current; other pages show their time.
-pub(crate) fn page(section: Option<&str>, title: &str, content: &Markup) -> String {
+pub(crate) fn page(section: Option<&str>, title: &str, content: &Html) -> String {
     let is_live = matches!(section, Some("/" | "/check"));
     html! {
         (DOCTYPE)
@@ -70,7 +70,7 @@ pub(crate) fn content(view: &View) -> &str {
 }
 
 /// Renders the verdict and the state of the cluster. Empty sections are left out.
-fn render_overview(view: &View) -> Markup {
+fn render_overview(view: &View) -> Html {
     let report = &*view.report;
     let grid = Grid::of(view);
     let severity = report.verdict.severity();
@@ -104,7 +104,7 @@ fn render_overview(view: &View) -> Markup {
 }
 
 /// Renders the four results that sum up the cluster. Each one links to its details.
-fn render_tiles(view: &View, grid: &Grid<'_>) -> Markup {
+fn render_tiles(view: &View, grid: &Grid<'_>) -> Html {
     let report = &*view.report;
     let (online, all) = report.node_counts("online");
     let worst_node = report.nodes.iter().map(node_tone).max().unwrap_or(Tone::Neutral);
@@ -151,7 +151,7 @@ fn node_tone(node: &Node) -> Tone {
 }
 
 /// Renders the table of failed operations, with their nodes, exit reasons and times.
-fn render_failures(report: &Report) -> Markup {
+fn render_failures(report: &Report) -> Html {
     let rows = html! {
         @for failure in &report.failures {
             tr {
@@ -166,7 +166,7 @@ fn render_failures(report: &Report) -> Markup {
 }
 
 /// Renders the table of nodes, with their states and numbers of resources.
-fn render_nodes(report: &Report) -> Markup {
+fn render_nodes(report: &Report) -> Html {
     let rows = html! {
         @for node in &report.nodes {
             tr {
@@ -184,7 +184,7 @@ fn render_nodes(report: &Report) -> Markup {
 }
 
 /// Renders the first [`FENCING_MAX`] entries of the fencing history as a table.
-fn render_fencing(history: &[HistoryEntry]) -> Markup {
+fn render_fencing(history: &[HistoryEntry]) -> Html {
     let rows = html! {
         @for entry in history.iter().take(FENCING_MAX) {
             @let tone = match entry.state { State::Done => Tone::Good, State::Failed => Tone::Bad, _ => Tone::Warning };
@@ -200,9 +200,9 @@ fn render_fencing(history: &[HistoryEntry]) -> Markup {
     render_table("Fencing", &["Node", "Action", "Result", "Delegate", "Time"], &rows)
 }
 
-fn render_events(view: &View) -> Markup {
+fn render_events(view: &View) -> Html {
     let render = |(at, text): &(i64, String)| html! { li { span.time { (time(*at)) } " " (render_text(text)) } };
-    let events: Vec<Markup> = view.recent.iter().map(render).collect();
+    let events: Vec<Html> = view.recent.iter().map(render).collect();
     render_card("Recent events", &render_folded("plain", "event", &events))
 }
 

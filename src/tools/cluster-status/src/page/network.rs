@@ -4,7 +4,7 @@ use super::parts::{Tone, render_badge, render_card, render_text};
 use crate::corosync::{Corosync, Peer, local_name};
 use core_diagnosis::NetworkFault;
 use core_status::printable;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// Height of a peer's row in the drawing, which is 100 units wide. The browser stretches it to the list beside it.
 const ROW: usize = 48;
@@ -75,7 +75,7 @@ impl Route<'_> {
         faulty.map(|(number, state)| (format!("link {number} {}", state.name()), Tone::Warning)).collect()
     }
 
-    fn render_lines(&self) -> Markup {
+    fn render_lines(&self) -> Html {
         let origin = self.corosync.peers.len() * ROW / 2;
         let middle = |row: usize| row * ROW + ROW / 2;
         let spread = self.peer.links.len().saturating_sub(1) * HALF_GAP;
@@ -94,7 +94,7 @@ impl Route<'_> {
         }
     }
 
-    fn render_peer(&self) -> Markup {
+    fn render_peer(&self) -> Html {
         let problems = self.problems();
         let tone = problems.iter().map(|(_, tone)| *tone).max().unwrap_or(Tone::Good);
         let latencies = self.corosync.latencies.iter().filter(|(node, ..)| *node == self.peer.id);
@@ -111,7 +111,7 @@ impl Route<'_> {
 }
 
 /// Renders the drawing, its legend, and the local addresses.
-pub(super) fn render(corosync: &Corosync) -> Markup {
+pub(super) fn render(corosync: &Corosync) -> Html {
     let routes: Vec<Route<'_>> =
         corosync.peers.iter().enumerate().map(|(row, peer)| Route { corosync, peer, row }).collect();
 

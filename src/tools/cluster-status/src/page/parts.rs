@@ -3,7 +3,7 @@
 use crate::text::count;
 use core_diagnosis::{Certainty, Finding, Severity};
 use core_status::printable;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// Number of items that a list shows until the reader unfolds it.
 const UNFOLDED_MAX: usize = 5;
@@ -51,7 +51,7 @@ impl Tone {
 
 /// Renders a text that can contain names and options. Each of them stays on one line. Only one that is longer than a line wraps,
 /// and then after a hyphen, an underscore or a dot.
-pub(super) fn render_text(text: &str) -> Markup {
+pub(super) fn render_text(text: &str) -> Html {
     /// Length of a word that fits into the narrowest column.
     const SHORT_MAX: usize = 14;
     html! {
@@ -65,21 +65,21 @@ pub(super) fn render_text(text: &str) -> Markup {
 }
 
 /// Renders a name as a link to `/ROUTE/NAME`.
-pub(super) fn render_link(route: &str, name: &str) -> Markup {
+pub(super) fn render_link(route: &str, name: &str) -> Html {
     html! { a href={ "/" (route) "/" (percent_encode(name)) } { (render_text(name)) } }
 }
 
 /// Renders a state of a few words.
-pub(super) fn render_badge(text: &str, tone: Tone) -> Markup {
+pub(super) fn render_badge(text: &str, tone: Tone) -> Html {
     html! { span.badge.(tone.class()) { (printable(text)) } }
 }
 
 /// Renders a sentence that stands out.
-pub(super) fn render_banner(text: &str, tone: Tone) -> Markup {
+pub(super) fn render_banner(text: &str, tone: Tone) -> Html {
     html! { p.banner.(tone.class()) { (render_text(text)) } }
 }
 
-pub(super) fn render_card(title: &str, content: &Markup) -> Markup {
+pub(super) fn render_card(title: &str, content: &Html) -> Html {
     html! { section.card id=(anchor(title)) { h2 { (title) } (content) } }
 }
 
@@ -89,7 +89,7 @@ fn anchor(title: &str) -> String {
 }
 
 /// Renders a card with a table that has these column titles. On a phone, each row becomes a paragraph.
-pub(super) fn render_table(title: &str, columns: &[&str], rows: &Markup) -> Markup {
+pub(super) fn render_table(title: &str, columns: &[&str], rows: &Html) -> Html {
     let table = html! {
         table.rows {
             thead { tr { @for column in columns { th scope="col" { (column) } } } }
@@ -100,7 +100,7 @@ pub(super) fn render_table(title: &str, columns: &[&str], rows: &Markup) -> Mark
 }
 
 /// Renders `li` elements as a list with a CSS class, and folds all but the first ones. `noun` names an item.
-pub(super) fn render_folded(class: &str, noun: &str, items: &[Markup]) -> Markup {
+pub(super) fn render_folded(class: &str, noun: &str, items: &[Html]) -> Html {
     let (shown, folded) = items.split_at(items.len().min(UNFOLDED_MAX));
     html! {
         @if !shown.is_empty() { ul class=(class) { @for item in shown { (item) } } }
@@ -114,13 +114,13 @@ pub(super) fn render_folded(class: &str, noun: &str, items: &[Markup]) -> Markup
 }
 
 /// Renders a card with a list, unless that is empty. `noun` names an item.
-pub(super) fn render_list(title: &str, noun: &str, items: impl Iterator<Item = String>) -> Markup {
-    let items: Vec<Markup> = items.map(|item| html! { li { (render_text(&item)) } }).collect();
+pub(super) fn render_list(title: &str, noun: &str, items: impl Iterator<Item = String>) -> Html {
+    let items: Vec<Html> = items.map(|item| html! { li { (render_text(&item)) } }).collect();
     html! { @if !items.is_empty() { (render_card(title, &render_folded("plain", noun, &items))) } }
 }
 
 /// Renders the problems among findings, and then the special states.
-pub(super) fn render_findings(findings: &[Finding]) -> Markup {
+pub(super) fn render_findings(findings: &[Finding]) -> Html {
     let mut problems = Vec::new();
     let mut states = Vec::new();
     for finding in findings {

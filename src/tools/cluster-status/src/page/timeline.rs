@@ -9,7 +9,7 @@ use crate::{
     text::{seconds, time},
 };
 use core_diagnosis::journal::{Incident, Lane, Millis, Phase, Span, format_duration};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::ops::Range;
 
 /// Maximum number of marks on the axis. More would overlap on a phone.
@@ -21,7 +21,7 @@ const MARK_STEPS: [Millis; 14] =
 const WIDTH_MIN: f64 = 0.8;
 
 /// Returns the page with all incidents, the newest first.
-pub(crate) fn list(listing: &Listing<'_>) -> Markup {
+pub(crate) fn list(listing: &Listing<'_>) -> Html {
     let rows = html! {
         @for (time, row) in listing.rows().iter().rev() {
             @match row {
@@ -70,7 +70,7 @@ impl Axis {
     }
 
     /// Renders a bar below its label. `ongoing` is the length so far of an outage that has not ended.
-    fn render_span(&self, span: &Span<'_>, ongoing: Option<Millis>) -> Markup {
+    fn render_span(&self, span: &Span<'_>, ongoing: Option<Millis>) -> Html {
         let left = self.place(span.time.start);
         let right = if ongoing.is_some() { 100.0 } else { self.place(span.time.end) };
         let label = match (ongoing, span.time.end - span.time.start) {
@@ -90,7 +90,7 @@ impl Axis {
         }
     }
 
-    fn render_lane(&self, lane: Lane<'_>, bars: &Markup) -> Markup {
+    fn render_lane(&self, lane: Lane<'_>, bars: &Html) -> Html {
         html! {
             section.lane {
                 h3 {
@@ -107,7 +107,7 @@ impl Axis {
         }
     }
 
-    fn render_marks(&self, origin: Millis) -> Markup {
+    fn render_marks(&self, origin: Millis) -> Html {
         html! {
             svg.axis aria-hidden="true" {
                 @for mark in &self.marks {
@@ -141,7 +141,7 @@ fn describe_mark(offset: Millis) -> String {
 }
 
 /// Returns the page with an incident's timeline and its facts.
-pub(crate) fn incident(listing: &Listing<'_>, incident: &Incident<'_>) -> Markup {
+pub(crate) fn incident(listing: &Listing<'_>, incident: &Incident<'_>) -> Html {
     let lanes = incident.timeline();
     let axis = Axis::new(incident, &lanes);
     let is_used = |phase: &Phase| lanes.iter().flat_map(|(_, spans)| spans).any(|span| span.phase == *phase);

@@ -26,7 +26,6 @@ use axum::{
 use core_status::{Input, printable};
 use core_types::paths;
 use core_xml::Document;
-use maud::Markup;
 use serde_json::Value;
 use std::fs;
 use tokio::{sync::OwnedSemaphorePermit, task::spawn_blocking, time::timeout};
@@ -84,7 +83,7 @@ pub(super) fn json_response(value: &Value) -> Response {
     ([(header::CONTENT_TYPE, "application/json")], json::line(value)).into_response()
 }
 
-fn page_response(section: Option<&str>, title: &str, content: &Markup) -> Response {
+fn page_response(section: Option<&str>, title: &str, content: &maud::Html) -> Response {
     Html(page::page(section, title, content)).into_response()
 }
 

@@ -15,7 +15,6 @@ use axum::{
     response::{Html, IntoResponse, Response},
     routing::get,
 };
-use maud::PreEscaped;
 use std::{
     convert::Infallible,
     fs, io,
@@ -125,7 +124,10 @@ async fn serve_overview(State(shared): State<Shared>, query: RawQuery, request: 
         return answers::json_response(&json::state(&view.report));
     }
     let title = if view.report.name.is_empty() { "Cluster" } else { &view.report.name };
-    let render = || Html(page::page(Some("/"), title, &PreEscaped(page::content(&view).to_owned()))).into_response();
+    let render = || {
+        Html(page::page(Some("/"), title, &maud::Html::from_already_escaped(page::content(&view).to_owned())))
+            .into_response()
+    };
     answers::live_response(&request, &view, render)
 }
 
