@@ -1,5 +1,4 @@
-//! Generates Rust declarations for the parts of libxml2 and libxslt that the wrapper uses, and compiles the function that
-//! receives libxslt's variable arguments.
+//! Generates Rust declarations for the parts of libxml2 and libxslt that the wrapper uses.
 
 use std::{path::PathBuf, process::Command};
 use sys_prerequisites as _; // its build script checks for the development packages
@@ -22,7 +21,6 @@ const FUNCTIONS: &str = "xmlInitParser|xmlReadFile|xmlReadMemory|xmlFreeDoc|xmlN
 
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");
-    println!("cargo:rerun-if-changed=src/message.c");
     println!("cargo:rerun-if-env-changed=PKG_CONFIG_PATH");
     let found = Command::new("pkg-config").args(["--cflags", "libxml-2.0", "libxslt"]).output();
     let found = found.expect("pkg-config can't be run: install it with 'apt-get install pkg-config'");
@@ -40,5 +38,4 @@ fn main() {
     let out = PathBuf::from(std::env::var_os("OUT_DIR").expect("cargo sets OUT_DIR"));
     let on_demand = bindings.to_string().replace("unsafe extern \"C\" {", "on_demand! {");
     std::fs::write(out.join("libxml.rs"), on_demand).expect("OUT_DIR is writable");
-    cc::Build::new().file("src/message.c").compile("systole_xml_message");
 }

@@ -21,8 +21,6 @@ const MAJORS: [(&str, u32, u32); 9] = [
 pub struct Pacemaker {
     name: &'static str,
     is_3: bool,
-    /// The folder `capi`.
-    capi: PathBuf,
 }
 
 impl Pacemaker {
@@ -31,12 +29,12 @@ impl Pacemaker {
     pub fn library(name: &'static str) -> Pacemaker {
         let folder = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo sets it"));
         let family = folder.parent().expect("crates are in a family's folder");
-        let library = Pacemaker { name, is_3: family.ends_with("pacemaker-3"), capi: family.with_file_name("") };
+        let library = Pacemaker { name, is_3: family.ends_with("pacemaker-3") };
         println!("cargo:rustc-check-cfg=cfg(pacemaker_3)");
         if library.is_3 {
             println!("cargo:rustc-cfg=pacemaker_3");
         }
-        let _watched = library.source("build.rs");
+        println!("cargo:rerun-if-changed={}", family.with_file_name("pacemaker").join(name).join("build.rs").display());
         println!("cargo:rustc-cdylib-link-arg=-Wl,-soname,{}", library.soname(name));
         crate::set_run_path(library.run_path());
         library.add_dependencies();
@@ -87,19 +85,5 @@ impl Pacemaker {
     fn soname(&self, name: &str) -> String {
         let (_, older, newer) = MAJORS.iter().find(|row| row.0 == name).expect("one of pacemaker's libraries");
         format!("lib{name}.so.{}", if self.is_3 { newer } else { older })
-    }
-
-    /// Returns the path of one of the library's files, and has a change of it repeat the build.
-    #[must_use]
-    pub fn source(&self, path: &str) -> PathBuf {
-        let path = self.capi.join("pacemaker").join(self.name).join(path);
-        println!("cargo:rerun-if-changed={}", path.display());
-        path
-    }
-
-    /// Returns the folder with this generation's headers.
-    #[must_use]
-    pub fn headers(&self) -> PathBuf {
-        self.capi.join("../../include").join(if self.is_3 { "pacemaker-3" } else { "pacemaker" })
     }
 }

@@ -1,5 +1,4 @@
-//! Sets the library's SONAME and compiles its variadic function.
+//! Sets the library's SONAME and dependencies.
 fn main() {
-    let library = capi_build::Pacemaker::library("crmservice");
-    cc::Build::new().file(library.source("src/format.c")).compile("systole_services_format");
+    let _library = capi_build::Pacemaker::library("crmservice");
 }

@@ -1,5 +1,4 @@
-//! Sets the library's SONAME and the libraries that it needs, and compiles the variadic functions.
+//! Sets the library's SONAME and dependencies.
 fn main() {
-    let library = capi_build::Pacemaker::library("stonithd");
-    cc::Build::new().file(library.source("src/variable.c")).compile("systole_stonithd_variable");
+    let _library = capi_build::Pacemaker::library("stonithd");
 }

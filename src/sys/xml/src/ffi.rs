@@ -46,8 +46,3 @@ pub fn xmlFree() -> xmlFreeFunc {
 }
 
 include!(concat!(env!("OUT_DIR"), "/libxml.rs"));
-
-unsafe extern "C" {
-    /// Formats a message and passes it to the sink at `context` (`message.c`).
-    pub fn systole_xslt_message(context: *mut std::ffi::c_void, format: *const std::ffi::c_char, ...);
-}

@@ -2,7 +2,11 @@
 
 use crate::ffi;
 use core_cib::schema::{MESSAGES_MAX, Message, Place, Severity};
-use std::ffi::{CStr, c_char, c_void};
+use std::ffi::{CStr, VaList, c_char, c_int, c_void};
+
+unsafe extern "C" {
+    fn vsnprintf(text: *mut c_char, size: usize, format: *const c_char, arguments: VaList<'_>) -> c_int;
+}
 
 /// Maximum length of a message, in bytes.
 const LENGTH_MAX: usize = 4096;
@@ -106,10 +110,8 @@ impl Drop for ErrorCapture {
     }
 }
 
-/// The messages of a stylesheet. `message.c` expects `take` at the beginning.
-#[repr(C)]
+/// The messages of a stylesheet.
 pub(crate) struct Sink {
-    take: extern "C" fn(*mut Sink, *const c_char),
     /// A line whose end has not arrived yet.
     line: String,
     messages: Vec<Message>,
@@ -117,7 +119,7 @@ pub(crate) struct Sink {
 
 impl Sink {
     pub(crate) fn new() -> Sink {
-        Sink { take: append_to_sink, line: String::new(), messages: Vec::new() }
+        Sink { line: String::new(), messages: Vec::new() }
     }
 
     /// Returns the messages, including a last line without a newline.
@@ -145,13 +147,19 @@ impl Sink {
     }
 }
 
-/// Adds a formatted text of libxslt to a sink. `message.c` calls this.
-extern "C" fn append_to_sink(sink: *mut Sink, message: *const c_char) {
-    // SAFETY: message.c passes on the context of xsltSetTransformErrorFunc(): a sink that lives until the transformation ends,
-    // and that nothing else uses meanwhile
-    let Some(sink) = (unsafe { sink.as_mut() }) else { return };
-    // SAFETY: message.c gives a text that ends with NUL
-    if let Some(message) = unsafe { text(message) } {
-        sink.append(&message);
+/// Formats a text of libxslt, cut to [`LENGTH_MAX`], and adds it to a sink. This is a `xmlGenericErrorFunc`.
+///
+/// # Safety
+/// `sink` is null or a [`Sink`] that nothing else uses meanwhile. The format and its arguments are as for printf(3).
+pub(crate) unsafe extern "C" fn append_to_sink(sink: *mut c_void, format: *const c_char, arguments: ...) {
+    // SAFETY: the caller's promise
+    let Some(sink) = (unsafe { sink.cast::<Sink>().as_mut() }) else { return };
+
+    let mut buffer = [0; LENGTH_MAX];
+    // SAFETY: vsnprintf(3): a buffer of this size; the caller's promise
+    if unsafe { vsnprintf(buffer.as_mut_ptr(), buffer.len(), format, arguments) } < 0 {
+        return;
     }
+    // SAFETY: vsnprintf(3) ends the text with NUL
+    sink.append(&unsafe { text(buffer.as_ptr()) }.unwrap_or_default());
 }

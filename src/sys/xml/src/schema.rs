@@ -35,7 +35,7 @@ impl Schema {
 
     /// Compiles the schema of the parser context that `parser` creates, without network access, and frees the context.
     /// The error has the compiler's messages.
-    fn compile(parser: impl FnOnce() -> ffi::xmlRelaxNGParserCtxtPtr) -> Result<Schema, Vec<Message>> {
+    fn compile(parser: impl FnOnce() -> *mut ffi::xmlRelaxNGParserCtxt) -> Result<Schema, Vec<Message>> {
         let _guard = NoNetwork::new();
         let mut messages: Vec<Message> = Vec::new();
         let context = &raw mut messages;

@@ -3,7 +3,7 @@
 use crate::{
     ffi,
     loader::{NoNetwork, read},
-    messages::Sink,
+    messages::{Sink, append_to_sink},
     tree::Tree,
 };
 use core_cib::schema::{Message, Severity};
@@ -36,9 +36,8 @@ impl Stylesheet {
         let stylesheet = self.0.as_ptr();
         // SAFETY: xsltNewTransformContext(): both live longer than the context
         let context = NonNull::new(unsafe { ffi::xsltNewTransformContext(stylesheet, tree.as_ptr()) })?.as_ptr();
-        let message = Some(ffi::systole_xslt_message as unsafe extern "C" fn(_, _, ...));
-        // SAFETY: xsltSetTransformErrorFunc(): the sink lives longer than the context, and is what message.c expects
-        unsafe { ffi::xsltSetTransformErrorFunc(context, std::ptr::from_mut(sink).cast(), message) };
+        // SAFETY: xsltSetTransformErrorFunc(): the sink lives longer than the context, and nothing else uses it meanwhile
+        unsafe { ffi::xsltSetTransformErrorFunc(context, std::ptr::from_mut(sink).cast(), Some(append_to_sink)) };
         let preferences = SandboxPreferences::apply_to(context);
         // SAFETY: xsltApplyStylesheetUser(): the context is of this stylesheet and tree; no parameters, no output file
         let result =

@@ -84,7 +84,7 @@ fn include_each(names: &str) -> String {
 }
 
 /// Returns the types, functions and variables that C source declares.
-pub(super) fn read_c(source: &str, flags: &[String]) -> Result<Rc<Module>> {
+fn read_c(source: &str, flags: &[String]) -> Result<Rc<Module>> {
     let bindings = bindgen::Builder::default()
         .header_contents("all.h", source)
         .clang_args(flags)

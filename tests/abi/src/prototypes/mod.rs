@@ -21,7 +21,7 @@ use std::{
     path::{Path, PathBuf},
     rc::Rc,
 };
-use syn::{ForeignItem, Item, Stmt};
+use syn::{ForeignItem, Item};
 use types::Type;
 use xtask::{Result, stage::Stage};
 
@@ -193,9 +193,6 @@ fn definition(reader: Reader<'_>, modules: &[Rc<Module>], symbol: &str) -> Resul
             let is_symbol =
                 |name| (name == symbol && has_mark("no_mangle")) || has_mark(&format!("export_name=\"{symbol}\""));
             match &**item {
-                Item::Fn(function) if is_symbol(&function.sig.ident) && has_mark("naked") => {
-                    return variadic_definition(reader, module, function);
-                }
                 Item::Fn(function) if is_symbol(&function.sig.ident) => return reader.signature(module, &function.sig),
                 Item::Static(variable) if is_symbol(&variable.ident) => return reader.variable(module, &variable.ty),
                 _ => {}
@@ -203,22 +200,6 @@ fn definition(reader: Reader<'_>, modules: &[Rc<Module>], symbol: &str) -> Resul
         }
     }
     Err(format!("{symbol} is exported, but no ordinary function or variable defines it"))
-}
-
-/// Returns the type of the C function to which a function jumps. Its file is in the same directory.
-fn variadic_definition(reader: Reader<'_>, module: &Module, function: &syn::ItemFn) -> Result<Type> {
-    let [Stmt::Macro(jump)] = &function.block.stmts[..] else {
-        return Err(format!("{} is naked, but does not jump", function.sig.ident));
-    };
-    let target = jump.mac.tokens.to_string();
-
-    let files = source_files(&module.file.with_file_name(""), &["c"])?;
-    let mut texts = files.iter().flat_map(|file| read_text(file));
-    let text = texts.find(|text| text.contains(&target)).ok_or_else(|| format!("no C file has {target}"))?;
-    // bindgen leaves out hidden functions.
-    let text = text.replace("\"hidden\"", "\"default\"");
-    let declared = families::read_c(&text, &crate::public_api::compiler_flags(&module.file.with_file_name(""))?)?;
-    declaration(reader, &declared, &target).unwrap_or_else(|| Err(format!("bindgen does not find {target}")))
 }
 
 /// Returns the root file of each library crate of the workspace, and the crates in `capi`.

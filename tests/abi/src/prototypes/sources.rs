@@ -135,9 +135,6 @@ impl Sources {
     fn holds(&self, condition: &Meta) -> bool {
         match condition {
             Meta::Path(name) => name.is_ident("unix") || (name.is_ident("pacemaker_3") && self.is_pacemaker_3),
-            Meta::NameValue(pair) if pair.path.is_ident("target_arch") => {
-                text_of(&pair.value).is_some_and(|name| name == std::env::consts::ARCH)
-            }
             // All features are on.
             Meta::NameValue(_) => true,
             Meta::List(list) => {

@@ -2,7 +2,12 @@
 
 use core_types::text::{from_bytes, to_bytes};
 use core_xml::{Document, Limits};
-use std::ffi::{CStr, CString, c_char};
+use std::ffi::{CStr, CString, VaList, c_char, c_int};
+use std::ptr::null_mut;
+
+unsafe extern "C" {
+    fn vasprintf(text: *mut *mut c_char, format: *const c_char, arguments: VaList<'_>) -> c_int;
+}
 
 /// Returns a caller's string as text, or `None` for null. Bytes that are not UTF-8 are kept as placeholders.
 ///
@@ -40,6 +45,33 @@ pub fn parse(text: &str) -> Option<Document> {
 pub fn c_text(text: &str) -> CString {
     let end = text.find('\0').unwrap_or(text.len());
     CString::new(to_bytes(&text[..end])).unwrap_or_default()
+}
+
+/// Formats a string that the caller frees with free(3). Returns null for no format, and if formatting fails.
+///
+/// # Safety
+/// `format` is null, or it and the arguments are as for printf(3).
+#[must_use]
+pub unsafe fn malloc_formatted(format: *const c_char, arguments: VaList<'_>) -> *mut c_char {
+    let mut text = null_mut();
+    // SAFETY: vasprintf(3): a writable pointer; the caller's contract
+    let has_failed = format.is_null() || unsafe { vasprintf(&raw mut text, format, arguments) } < 0;
+    if has_failed { null_mut() } else { text }
+}
+
+/// Formats a string. Returns `None` for no format, and if formatting fails.
+///
+/// # Safety
+/// As for [`malloc_formatted`].
+#[must_use]
+pub unsafe fn formatted(format: *const c_char, arguments: VaList<'_>) -> Option<CString> {
+    // SAFETY: the caller's contract; null or a string from malloc(3), which is copied and then freed
+    unsafe {
+        let text = malloc_formatted(format, arguments);
+        let copy = (!text.is_null()).then(|| CStr::from_ptr(text).to_owned());
+        libc::free(text.cast());
+        copy
+    }
 }
 
 /// Copies text to a string that the caller frees with free(3).

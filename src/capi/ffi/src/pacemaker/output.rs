@@ -5,7 +5,7 @@
 
 use super::c_text;
 use crate::{call, optional_function};
-use std::ffi::{CStr, CString, c_char, c_int, c_void};
+use std::ffi::{CStr, CString, VaList, c_char, c_int, c_void};
 use std::ptr::{null, null_mut};
 
 /// A string, or null.
@@ -38,6 +38,29 @@ pub struct OutputObject {
     spacer: Option<unsafe extern "C-unwind" fn(*mut OutputObject)>,
     progress: *mut c_void,
     prompt: Option<unsafe extern "C-unwind" fn(*const c_char, bool, *mut *mut c_char)>,
+}
+
+/// Formats a message with the arguments of a call of [`OutputObject::message`].
+type Formatter = unsafe extern "C-unwind" fn(*mut OutputObject, VaList<'_>) -> c_int;
+
+/// An entry of a table for [`OutputObject::register_messages`].
+#[repr(C)]
+#[derive(Clone, Copy, Debug)]
+pub struct OutputMessage {
+    name: Text,
+    format: Text,
+    function: Option<Formatter>,
+}
+
+impl OutputMessage {
+    /// The entry after a table's last message.
+    const END: OutputMessage = OutputMessage { name: null(), format: null(), function: None };
+
+    /// Returns the entry for a message in one output format. `default` stands for all that have no entry of their own.
+    #[must_use]
+    pub const fn new(name: &'static CStr, format: &'static CStr, function: Formatter) -> OutputMessage {
+        OutputMessage { name: name.as_ptr(), format: format.as_ptr(), function: Some(function) }
+    }
 }
 
 /// The destination of messages.
@@ -157,12 +180,14 @@ impl OutputObject {
     /// Adds messages to an object.
     ///
     /// # Safety
-    /// `object` is live. `table` is a static array of `pcmk__message_entry_t` that ends with an empty entry.
-    pub unsafe fn register_messages(object: *mut OutputObject, table: *const c_void) {
-        // SAFETY: the type in crm/common/output_internal.h; the caller's contract
+    /// `object` is live.
+    pub unsafe fn register_messages(object: *mut OutputObject, messages: &[OutputMessage]) {
+        let table = [messages, &[OutputMessage::END]].concat();
+        // SAFETY: the type in crm/common/output_internal.h; the function keeps no pointer to the table; the caller's contract
         unsafe {
-            if let Some(register) = optional_function!(c"pcmk__register_messages", fn(*mut Self, *const c_void)) {
-                register(object, table);
+            let register = optional_function!(c"pcmk__register_messages", fn(*mut Self, *const OutputMessage));
+            if let Some(register) = register {
+                register(object, table.as_ptr());
             }
         }
     }

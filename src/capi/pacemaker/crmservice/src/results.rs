@@ -1,7 +1,7 @@
 //! Results of actions.
 
 use crate::types::{Op, class_named};
-use capi_ffi::pacemaker::{ServiceAction, entry, log, text};
+use capi_ffi::pacemaker::{ServiceAction, entry, formatted, log, text};
 use core_agents::{Class, ExecStatus, Outcome, ocf};
 use std::ffi::{CString, c_char, c_int};
 use std::ptr::{null, null_mut};
@@ -114,9 +114,18 @@ unsafe extern "C-unwind" fn services_result2ocf(
 ///
 /// # Safety
 /// `action` is null or of this library; format and arguments are printf(3)'s.
-#[cfg(not(pacemaker_3))]
+#[entry(exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
-#[unsafe(naked)]
-unsafe extern "C" fn services__format_result() {
-    capi_ffi::jump_to!(systole_services_format_result);
+unsafe extern "C-unwind" fn services__format_result(
+    action: *mut ServiceAction,
+    agent_status: c_int,
+    exec_status: c_int,
+    format: *const c_char,
+    arguments: ...
+) {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        let reason = formatted(format, arguments);
+        services__set_result(action, agent_status, exec_status, reason.as_ref().map_or(null(), |text| text.as_ptr()));
+    }
 }

@@ -1,29 +1,22 @@
-//! Formats lists of agents, providers and standards for the tools, as messages of libcrmcommon's output objects. `variable.c`
-//! reads their arguments from a va_list.
+//! Formats lists of agents, providers and standards for the tools, as messages of libcrmcommon's output objects.
 
 use crate::lists::lrmd_list_freeall;
 use crate::types::List;
-use capi_ffi::pacemaker::{OutputObject, entry, text};
-use std::ffi::{CStr, CString, c_char, c_int, c_void};
+use capi_ffi::pacemaker::{OutputMessage, OutputObject, entry, text};
+use std::ffi::{CStr, CString, VaList, c_char, c_int};
 use std::ptr::null;
 use sys_xml::node;
 
-/// Functions for the messages of output objects, which `variable.c` calls. Each one frees the list.
-#[repr(C)]
-#[derive(Debug)]
-struct Renderers {
-    list: unsafe extern "C-unwind" fn(*mut OutputObject, *mut List, *const c_char) -> c_int,
-    providers_for: unsafe extern "C-unwind" fn(*mut OutputObject, *mut List, *const c_char) -> c_int,
-    agents: unsafe extern "C-unwind" fn(*mut OutputObject, *mut List, *const c_char, *const c_char, bool) -> c_int,
-    providers: unsafe extern "C-unwind" fn(*mut OutputObject, *mut List, *const c_char) -> c_int,
-}
-
-unsafe extern "C" {
-    // variable.c
-    fn systole_lrmd_messages(renderers: *const Renderers) -> *const c_void;
-}
-
-static RENDERERS: Renderers = Renderers { list, providers_for, agents, providers };
+/// The messages. The first argument of each is a list, which it frees.
+const MESSAGES: [OutputMessage; 7] = [
+    OutputMessage::new(c"alternatives-list", c"default", providers_text),
+    OutputMessage::new(c"alternatives-list", c"xml", alternatives_xml),
+    OutputMessage::new(c"agents-list", c"default", agents_text),
+    OutputMessage::new(c"agents-list", c"xml", agents_xml),
+    OutputMessage::new(c"providers-list", c"default", providers_text),
+    OutputMessage::new(c"providers-list", c"xml", providers_xml),
+    OutputMessage::new(c"standards-list", c"default", standards_text),
+];
 
 /// Returns the names in a list.
 ///
@@ -77,70 +70,100 @@ unsafe fn non_empty<'a>(text: *const c_char) -> Option<&'a CStr> {
     text.filter(|text| !text.is_empty())
 }
 
-/// Prints names as a list with a title, and frees them.
+/// Prints names as a list with a title, and frees them. Returns 0.
 ///
 /// # Safety
-/// `out` is a live object; `items` is null or a list of this library; `title` is a string.
-#[entry(on_panic = libc::EINVAL)]
-pub(crate) unsafe extern "C-unwind" fn list(out: *mut OutputObject, items: *mut List, title: *const c_char) -> c_int {
+/// `out` is a live object; `items` is null or a list of this library.
+unsafe fn print_list(out: *mut OutputObject, items: *mut List, title: &CStr) -> c_int {
     // SAFETY: the caller's contract
     unsafe {
-        OutputObject::list(out, CStr::from_ptr(title), names(items));
+        OutputObject::list(out, title, names(items));
         lrmd_list_freeall(items);
     }
     0
 }
 
-/// Prints the XML of `alternatives-list`: the providers that have `agent`. Frees the list.
+/// Prints a list of standards.
 ///
 /// # Safety
-/// As for `list`; `agent` is null or a string.
+/// `out` is a live object. The first argument is null or a list of this library.
 #[entry(on_panic = libc::EINVAL)]
-unsafe extern "C-unwind" fn providers_for(out: *mut OutputObject, items: *mut List, agent: *const c_char) -> c_int {
+unsafe extern "C-unwind" fn standards_text(out: *mut OutputObject, mut arguments: VaList<'_>) -> c_int {
+    // SAFETY: the caller's contract
+    unsafe { print_list(out, arguments.next_arg(), c"Standards") }
+}
+
+/// Prints a list of providers.
+///
+/// # Safety
+/// As for [`standards_text`].
+#[entry(on_panic = libc::EINVAL)]
+unsafe extern "C-unwind" fn providers_text(out: *mut OutputObject, mut arguments: VaList<'_>) -> c_int {
+    // SAFETY: the caller's contract
+    unsafe { print_list(out, arguments.next_arg(), c"Providers") }
+}
+
+/// Prints the XML of `providers-list`: OCF providers, with the agent as an attribute unless it is null.
+///
+/// # Safety
+/// As for [`standards_text`]. The agent follows, which is null or a string.
+#[entry(on_panic = libc::EINVAL)]
+unsafe extern "C-unwind" fn providers_xml(out: *mut OutputObject, mut arguments: VaList<'_>) -> c_int {
     // SAFETY: the caller's contract
     unsafe {
+        let items = arguments.next_arg();
+        let agent = arguments.next_arg();
+        begin_parent(out, c"providers", &[("standard", c"ocf".as_ptr()), ("agent", agent)]);
+        add_name_elements(out, items, c"provider")
+    }
+}
+
+/// Prints the XML of `alternatives-list`: the providers that have an agent.
+///
+/// # Safety
+/// As for [`providers_xml`].
+#[entry(on_panic = libc::EINVAL)]
+unsafe extern "C-unwind" fn alternatives_xml(out: *mut OutputObject, mut arguments: VaList<'_>) -> c_int {
+    // SAFETY: the caller's contract
+    unsafe {
+        let items = arguments.next_arg();
+        let agent = arguments.next_arg();
         begin_parent(out, c"providers", &[("for", agent)]);
         add_name_elements(out, items, c"provider")
     }
 }
 
-/// Prints `agents-list`, as XML or as a list titled with the provider or else the standard. Frees the list.
+/// Prints a list of agents, titled with the provider or else the standard.
 ///
 /// # Safety
-/// As for `list`; the texts are null or strings.
+/// As for [`standards_text`]. The standard and the provider follow, which are null or strings.
 #[entry(on_panic = libc::EINVAL)]
-pub(crate) unsafe extern "C-unwind" fn agents(
-    out: *mut OutputObject,
-    items: *mut List,
-    standard: *const c_char,
-    provider: *const c_char,
-    xml: bool,
-) -> c_int {
+unsafe extern "C-unwind" fn agents_text(out: *mut OutputObject, mut arguments: VaList<'_>) -> c_int {
     // SAFETY: the caller's contract
     unsafe {
-        let provider = non_empty(provider);
-        if xml {
-            let provider = provider.map_or(null(), CStr::as_ptr);
-            begin_parent(out, c"agents", &[("standard", standard), ("provider", provider)]);
-            return add_name_elements(out, items, c"agent");
-        }
-        let named = provider.or_else(|| non_empty(standard)).unwrap_or_default();
+        let items = arguments.next_arg();
+        let standard = non_empty(arguments.next_arg());
+        let provider = non_empty(arguments.next_arg());
+
+        let named = provider.or(standard).unwrap_or_default();
         let title = CString::new([named.to_bytes(), b" agents"].concat()).unwrap_or_default();
-        list(out, items, title.as_ptr())
+        print_list(out, items, &title)
     }
 }
 
-/// Prints the XML of `providers-list`: OCF providers, with `agent` as an attribute unless it is null. Frees the
-/// list.
+/// Prints the XML of `agents-list`.
 ///
 /// # Safety
-/// As for `list`; `agent` is null or a string.
+/// As for [`agents_text`].
 #[entry(on_panic = libc::EINVAL)]
-unsafe extern "C-unwind" fn providers(out: *mut OutputObject, items: *mut List, agent: *const c_char) -> c_int {
+unsafe extern "C-unwind" fn agents_xml(out: *mut OutputObject, mut arguments: VaList<'_>) -> c_int {
     // SAFETY: the caller's contract
     unsafe {
-        begin_parent(out, c"providers", &[("standard", c"ocf".as_ptr()), ("agent", agent)]);
-        add_name_elements(out, items, c"provider")
+        let items = arguments.next_arg();
+        let standard = arguments.next_arg();
+        let provider = non_empty(arguments.next_arg()).map_or(null(), CStr::as_ptr);
+        begin_parent(out, c"agents", &[("standard", standard), ("provider", provider)]);
+        add_name_elements(out, items, c"agent")
     }
 }
 
@@ -152,5 +175,5 @@ unsafe extern "C-unwind" fn providers(out: *mut OutputObject, items: *mut List, 
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn lrmd__register_messages(out: *mut OutputObject) {
     // SAFETY: a live object, by the caller's contract
-    unsafe { OutputObject::register_messages(out, systole_lrmd_messages(&raw const RENDERERS)) };
+    unsafe { OutputObject::register_messages(out, &MESSAGES) };
 }

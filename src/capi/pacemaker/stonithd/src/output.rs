@@ -1,14 +1,14 @@
-//! Formats fencing for the tools, as messages of libcrmcommon's output objects. `variable.c` reads their arguments from a va_list.
+//! Formats fencing for the tools, as messages of libcrmcommon's output objects.
 //!
 //! Counterpart: `lib/fencing/st_output.c` (2.1.5).
 
 use crate::descriptions::{describe, format_time};
 use crate::history::{elements, later_success, to_entry};
 use crate::types::History;
-use capi_ffi::pacemaker::{OutputObject, c_text, call, entry, text};
+use capi_ffi::pacemaker::{OutputMessage, OutputObject, c_text, call, entry, text};
 use core_messages::fencer::State;
 use glib_sys::GList;
-use std::ffi::{CStr, c_char, c_int, c_uint, c_void};
+use std::ffi::{CStr, VaList, c_char, c_int};
 use sys_xml::node::{self, XmlNode};
 
 /// Standard code if nothing was printed (`pcmk_rc_no_output`).
@@ -18,20 +18,17 @@ const ALL_SECTIONS: u32 = 7 << 10;
 
 /// The operations in a list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[repr(u32)]
 enum Kind {
-    Failed = 0,
+    Failed,
     /// All that have not failed.
-    Others = 1,
-    All = 2,
-    Pending = 3,
+    Others,
+    All,
+    Pending,
 }
 
-/// The arguments of a message with a list. `variable.c` has the same structure.
-#[repr(C)]
+/// The arguments of a message with a list.
 #[derive(Debug)]
-pub(crate) struct ListArguments {
-    kind: c_uint,
+struct ListArguments {
     /// The result of the request for the history.
     code: c_int,
     history: *mut History,
@@ -43,29 +40,23 @@ pub(crate) struct ListArguments {
     spacer: bool,
 }
 
-/// Functions that format messages. `variable.c` calls them.
-#[repr(C)]
-#[derive(Debug)]
-pub(crate) struct Renderers {
-    list: unsafe extern "C-unwind" fn(*mut OutputObject, *const ListArguments) -> c_int,
-    event: unsafe extern "C-unwind" fn(*mut OutputObject, *mut History, bool, bool, *const c_char, u32) -> c_int,
-    last_fenced: unsafe extern "C-unwind" fn(*mut OutputObject, *const c_char, libc::time_t) -> c_int,
-    validation: unsafe extern "C-unwind" fn(
-        *mut OutputObject,
-        *const c_char,
-        *const c_char,
-        *const c_char,
-        *const c_char,
-        c_int,
-    ) -> c_int,
+impl ListArguments {
+    /// # Safety
+    /// `arguments` has the fields in their order. Only the full history has a code.
+    unsafe fn read(kind: Kind, mut arguments: VaList<'_>) -> ListArguments {
+        // SAFETY: the caller's contract; C passes a bool as an int
+        unsafe {
+            ListArguments {
+                code: if kind == Kind::All { arguments.next_arg() } else { 0 },
+                history: arguments.next_arg(),
+                nodes: arguments.next_arg(),
+                sections: arguments.next_arg(),
+                options: arguments.next_arg(),
+                spacer: arguments.next_arg::<c_int>() != 0,
+            }
+        }
+    }
 }
-
-unsafe extern "C-unwind" {
-    // variable.c
-    fn systole_stonithd_messages(renderers: *const Renderers) -> *const c_void;
-}
-
-static RENDERERS: Renderers = Renderers { list, event, last_fenced, validation };
 
 /// Adds an element with attributes to XML output.
 ///
@@ -144,16 +135,14 @@ fn format_ctime(time: libc::time_t) -> String {
 /// are none. For the full history in XML, prints only the status if its request failed.
 ///
 /// # Safety
-/// `out` is a live object. `arguments` is live, with lists that are null or live.
-#[entry(on_panic = libc::EINVAL)]
-pub(crate) unsafe extern "C-unwind" fn list(out: *mut OutputObject, arguments: *const ListArguments) -> c_int {
-    // SAFETY: live, by the caller's contract
-    let arguments = unsafe { &*arguments };
-    let (kind, title) = match arguments.kind {
-        0 => (Kind::Failed, c"Failed Fencing Actions"),
-        1 => (Kind::Others, c"Fencing History"),
-        2 => (Kind::All, c"Fencing History"),
-        _ => (Kind::Pending, c"Pending Fencing Actions"),
+/// `out` is a live object. `arguments` are as for [`ListArguments::read`], with lists that are null or live.
+unsafe fn print_list(out: *mut OutputObject, kind: Kind, arguments: VaList<'_>) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let arguments = &unsafe { ListArguments::read(kind, arguments) };
+    let title = match kind {
+        Kind::Failed => c"Failed Fencing Actions",
+        Kind::Others | Kind::All => c"Fencing History",
+        Kind::Pending => c"Pending Fencing Actions",
     };
     // SAFETY: the caller's contract, passed on
     unsafe {
@@ -179,22 +168,64 @@ pub(crate) unsafe extern "C-unwind" fn list(out: *mut OutputObject, arguments: *
     0
 }
 
+/// Prints `failed-fencing-list`.
+///
+/// # Safety
+/// As for [`print_list`].
+#[entry(on_panic = libc::EINVAL)]
+unsafe extern "C-unwind" fn failed_list(out: *mut OutputObject, arguments: VaList<'_>) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { print_list(out, Kind::Failed, arguments) }
+}
+
+/// Prints `fencing-list`.
+///
+/// # Safety
+/// As for [`print_list`].
+#[entry(on_panic = libc::EINVAL)]
+unsafe extern "C-unwind" fn others_list(out: *mut OutputObject, arguments: VaList<'_>) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { print_list(out, Kind::Others, arguments) }
+}
+
+/// Prints `full-fencing-list`.
+///
+/// # Safety
+/// As for [`print_list`].
+#[entry(on_panic = libc::EINVAL)]
+unsafe extern "C-unwind" fn full_list(out: *mut OutputObject, arguments: VaList<'_>) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { print_list(out, Kind::All, arguments) }
+}
+
+/// Prints `pending-fencing-list`.
+///
+/// # Safety
+/// As for [`print_list`].
+#[entry(on_panic = libc::EINVAL)]
+unsafe extern "C-unwind" fn pending_list(out: *mut OutputObject, arguments: VaList<'_>) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { print_list(out, Kind::Pending, arguments) }
+}
+
 /// Prints one fencing operation in the object's format. With `only_time`, text output has only the completion time
 /// in seconds since 1970.
 ///
 /// # Safety
-/// `out` is a live object; `event` is live; `later` is null or a string.
+/// `out` is a live object. The arguments are a live operation, `is_full` and `only_time` as ints, null or a string, and the
+/// options.
 #[entry(on_panic = libc::EINVAL)]
-pub(crate) unsafe extern "C-unwind" fn event(
-    out: *mut OutputObject,
-    event: *mut History,
-    is_full: bool,
-    only_time: bool,
-    later: *const c_char,
-    options: u32,
-) -> c_int {
-    // SAFETY: live, by the caller's contract
-    let event = unsafe { &*event };
+unsafe extern "C-unwind" fn event(out: *mut OutputObject, mut arguments: VaList<'_>) -> c_int {
+    // SAFETY: the caller's contract
+    let (event, is_full, only_time, later, options) = unsafe {
+        (
+            &*arguments.next_arg::<*const History>(),
+            arguments.next_arg::<c_int>() != 0,
+            arguments.next_arg::<c_int>() != 0,
+            arguments.next_arg::<*const c_char>(),
+            arguments.next_arg::<u32>(),
+        )
+    };
     // SAFETY: the caller's contract, passed on
     let (format, later) = unsafe { (OutputObject::format(out), text(later)) };
     let state = State::of(event.state);
@@ -223,16 +254,15 @@ pub(crate) unsafe extern "C-unwind" fn event(
 /// returned.
 ///
 /// # Safety
-/// `out` is a live object; `target` is null or a string.
+/// `out` is a live object. The arguments are null or a string for the node, and `when` as a `time_t`.
 #[entry(on_panic = libc::EINVAL)]
-pub(crate) unsafe extern "C-unwind" fn last_fenced(
-    out: *mut OutputObject,
-    target: *const c_char,
-    when: libc::time_t,
-) -> c_int {
+unsafe extern "C-unwind" fn last_fenced(out: *mut OutputObject, mut arguments: VaList<'_>) -> c_int {
     // SAFETY: the caller's contract, passed on
     unsafe {
-        let (format, target) = (OutputObject::format(out), text(target).unwrap_or_default());
+        let target = text(arguments.next_arg()).unwrap_or_default();
+        let when: libc::time_t = arguments.next_arg();
+
+        let format = OutputObject::format(out);
         let is_text = format != c"xml" && format != c"html";
         if when == 0 && !is_text {
             return NO_OUTPUT;
@@ -253,19 +283,17 @@ pub(crate) unsafe extern "C-unwind" fn last_fenced(
 /// Prints the result and the output of an agent's validation. Returns `code`, which is 0 for a success.
 ///
 /// # Safety
-/// `out` is a live object. The texts are null or strings.
+/// `out` is a live object. The arguments are the agent, the device, its output and its errors, each null or a string, and `code`.
 #[entry(on_panic = libc::EINVAL)]
-unsafe extern "C-unwind" fn validation(
-    out: *mut OutputObject,
-    agent: *const c_char,
-    device: *const c_char,
-    stdout: *const c_char,
-    stderr: *const c_char,
-    code: c_int,
-) -> c_int {
+unsafe extern "C-unwind" fn validation(out: *mut OutputObject, mut arguments: VaList<'_>) -> c_int {
     // SAFETY: the caller's contract, passed on
     unsafe {
-        let (agent, device) = (text(agent).unwrap_or_default(), text(device));
+        let agent = text(arguments.next_arg()).unwrap_or_default();
+        let device = text(arguments.next_arg());
+        let stdout = arguments.next_arg();
+        let stderr = arguments.next_arg();
+        let code: c_int = arguments.next_arg();
+
         if OutputObject::format(out) == c"xml" {
             let valid = if code == 0 { "true" } else { "false" };
             let attributes = [("agent", Some(&*agent)), ("valid", Some(valid)), ("device", device.as_deref())];
@@ -278,8 +306,8 @@ unsafe extern "C-unwind" fn validation(
         let result = if code == 0 { "succeeded" } else { "failed" };
         print_line(out, &format!("Validation of {agent}{device} {result}"));
         OutputObject::print_program_output(out, code, stdout, stderr);
+        code
     }
-    code
 }
 
 /// Registers this library's messages with an output object.
@@ -289,8 +317,23 @@ unsafe extern "C-unwind" fn validation(
 #[entry]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn stonith__register_messages(out: *mut OutputObject) {
+    let mut messages = vec![
+        OutputMessage::new(c"failed-fencing-list", c"default", failed_list),
+        OutputMessage::new(c"fencing-list", c"default", others_list),
+        OutputMessage::new(c"full-fencing-list", c"default", full_list),
+        OutputMessage::new(c"pending-fencing-list", c"default", pending_list),
+    ];
+    // Other formats, such as crm_mon's own, leave these out.
+    for format in [c"html", c"log", c"text", c"xml"] {
+        messages.extend([
+            OutputMessage::new(c"stonith-event", format, event),
+            OutputMessage::new(c"last-fenced", format, last_fenced),
+            OutputMessage::new(c"validate", format, validation),
+        ]);
+    }
+
     // SAFETY: a live object, by the caller's contract
-    unsafe { OutputObject::register_messages(out, systole_stonithd_messages(&raw const RENDERERS)) };
+    unsafe { OutputObject::register_messages(out, &messages) };
 }
 
 /// Adds a `fence_event` element for one fencing operation to XML output.

@@ -1,12 +1,17 @@
 //! Booleans, scores, lengths of time and versions in strings (`util.h`; `strings.h` and `scores.h` of 3.0).
 
-use capi_ffi::{entry, jump_to, log, pacemaker::text, set};
+use capi_ffi::{
+    entry, log,
+    pacemaker::{malloc_formatted, text},
+    set,
+};
 use core_cib_model::values::{
     format_score, is_infinity, is_minus_infinity, is_true, parse_boolean, parse_interval_in, parse_millis,
 };
 use glib_sys::gboolean;
 use std::{
     ffi::{c_char, c_int, c_longlong, c_uint},
+    ptr::null_mut,
     sync::atomic::{AtomicU8, Ordering},
 };
 
@@ -30,11 +35,16 @@ fn without_sign(time: &str) -> &str {
     unsigned.filter(|_| cfg!(pacemaker_3)).unwrap_or(time)
 }
 
-/// Formats a string for free(3).
+/// Formats a string for free(3). Aborts if that fails, because callers do not expect null.
+#[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-#[unsafe(naked)]
-unsafe extern "C" fn crm_strdup_printf() {
-    jump_to!(systole_strdup_printf);
+unsafe extern "C-unwind" fn crm_strdup_printf(format: *const c_char, arguments: ...) -> *mut c_char {
+    // SAFETY: as for printf(3), by the header's contract
+    let text = unsafe { malloc_formatted(format, arguments) };
+    if text.is_null() {
+        std::process::abort();
+    }
+    text
 }
 
 /// Returns whether a text means true.

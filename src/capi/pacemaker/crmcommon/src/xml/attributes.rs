@@ -1,7 +1,7 @@
 //! Reads and writes attributes, also as numbers and times.
 
 use super::{Text, decode};
-use capi_ffi::pacemaker::{c_text, copy, entry, jump_to, log, results};
+use capi_ffi::pacemaker::{c_text, copy, entry, formatted, log, results};
 use core_xml::sanitize_id;
 use libc::{time_t, timeval};
 use std::{
@@ -237,8 +237,10 @@ unsafe extern "C-unwind" fn crm_xml_sanitize_id(id: *mut c_char) {
 }
 
 /// Sets an element's id from a format.
+#[entry]
 #[unsafe(no_mangle)]
-#[unsafe(naked)]
-unsafe extern "C" fn crm_xml_set_id() {
-    jump_to!(systole_xml_set_id);
+unsafe extern "C-unwind" fn crm_xml_set_id(node: Option<Node>, format: *const c_char, arguments: ...) {
+    // SAFETY: as for printf(3), by the header's contract
+    let Some(id) = (unsafe { formatted(format, arguments) }) else { return };
+    add(node, Text(c"id".as_ptr()), Some(&c_text(&sanitize_id(&decode(&id)))));
 }
