@@ -15,7 +15,8 @@ if [ "$SYSTEM" ]; then
 fi
 if [ "$CONFINED" ]; then
   # In a user namespace, /proc and /sys can only be mounted while the old ones are still there.
-  mount -n -t sysfs -o ro sandbox "$CONFINED/sys"
+  # With the kernel's newer calls, mount(8) would first make /sys writable, which is refused if the old one is not.
+  LIBMOUNT_FORCE_MOUNT2=always mount -n -t sysfs -o ro sandbox "$CONFINED/sys"
   if [ "$CONFINED" != / ]; then
     mount -n -t proc sandbox "$CONFINED/proc"
     cd "$CONFINED"
