@@ -331,13 +331,21 @@ fn to_sockaddr_storage(address: SocketAddr) -> libc::sockaddr_storage {
     unsafe { std::mem::transmute_copy(&address) }
 }
 
+/// Returns a frame's recipient, or `None` if knet has no such id. A received frame has its sender's byte order. Ids have 16 bits,
+/// so only one order fits.
+fn read_target(bytes: [u8; 4], is_received: bool) -> Option<u16> {
+    let target = u32::from_ne_bytes(bytes);
+    let is_swapped = is_received && u16::try_from(target).is_err();
+    u16::try_from(if is_swapped { target.swap_bytes() } else { target }).ok()
+}
+
 /// Finds the receivers of a frame from the node id at [`TARGET_OFFSET`]. Returns 1 for all nodes, 0 for the one that it
 /// stores in `nodes`, and -1 to drop the frame. libknet calls this for each frame.
 unsafe extern "C" fn route_frame(
     _private: *mut c_void,
     frame: *const c_uchar,
     length: isize,
-    _direction: u8,
+    direction: u8,
     _local: u16,
     _source: u16,
     _channel: *mut i8,
@@ -347,24 +355,25 @@ unsafe extern "C" fn route_frame(
     const DROP: c_int = -1;
     const UNICAST: c_int = 0;
     const MULTICAST: c_int = 1;
+    const RECEIVED: u8 = 1;
     let length = usize::try_from(length).unwrap_or(0);
     // SAFETY: knet_handle_enable_filter(3): the frame is `length` readable bytes
     let frame = unsafe { std::slice::from_raw_parts(frame, length) };
     let at = TARGET_OFFSET.load(Ordering::Relaxed);
     let Some(target) = at.checked_add(4).and_then(|end| frame.get(at..end)) else { return DROP };
-    let target = u32::from_ne_bytes([target[0], target[1], target[2], target[3]]);
+    let target = read_target([target[0], target[1], target[2], target[3]], direction == RECEIVED);
     // SAFETY: knet_handle_enable_filter(3): room for the nodes and their count
     unsafe {
-        match u16::try_from(target) {
-            Ok(0) => *count = 0,
-            Ok(node) => {
+        match target {
+            Some(0) => *count = 0,
+            Some(node) => {
                 *nodes = node;
                 *count = 1;
             }
-            Err(_) => return DROP,
+            None => return DROP,
         }
     }
-    if target == 0 { MULTICAST } else { UNICAST }
+    if target == Some(0) { MULTICAST } else { UNICAST }
 }
 
 /// Does nothing. libknet calls this for errors of the data descriptor, which the next read reports, too.
@@ -376,4 +385,18 @@ unsafe extern "C" fn socket_error(
     _error: c_int,
     _errno: c_int,
 ) {
+}
+
+#[cfg(test)]
+mod tests {
+    use super::read_target;
+
+    #[test]
+    fn only_a_received_frame_may_have_the_other_byte_order() {
+        let foreign = 258_u32.swap_bytes().to_ne_bytes();
+        assert_eq!(read_target(258_u32.to_ne_bytes(), true), Some(258));
+        assert_eq!(read_target(foreign, true), Some(258));
+        assert_eq!(read_target(foreign, false), None);
+        assert_eq!(read_target([1; 4], true), None);
+    }
 }

@@ -35,14 +35,20 @@ pub(crate) const NAME_SERVICES: [&str; 6] = [
 const OPTIONAL: [&str; 3] = ["/dev/log", "/run/systemd/journal", "/run/dbus/system_bus_socket"];
 const DNS_PORT: u16 = 53;
 
-/// The kernel's `AUDIT_ARCH_*`. Architectures that also have `socketcall(2)` are not supported.
-const ARCHITECTURE: Option<u32> = if cfg!(target_arch = "x86_64") {
-    Some(0xc000_003e)
-} else if cfg!(target_arch = "aarch64") {
-    Some(0xc000_00b7)
-} else {
-    None
+/// The number of `socketcall(2)`, through which the C library may make the other calls. The other 64-bit architectures lack it.
+const SOCKETCALL: Option<c_long> = cfg_select! {
+    any(target_arch = "powerpc64", target_arch = "s390x", target_arch = "sparc64") => Some(libc::SYS_socketcall),
+    _ => None,
 };
+
+/// The calls of [`RULES`] that `socketcall(2)` can make: its first argument (`linux/net.h`), the call, and its number of arguments.
+const SUBCALLS: [(u32, c_long, usize); 5] = [
+    (3, libc::SYS_connect, 3),
+    (4, libc::SYS_listen, 2),
+    (11, libc::SYS_sendto, 6),
+    (16, libc::SYS_sendmsg, 3),
+    (20, libc::SYS_sendmmsg, 4),
+];
 
 /// The system calls that are not simply allowed.
 const RULES: [(c_long, u32); 6] = [
@@ -61,12 +67,14 @@ mod ioctls {
     nix::ioctl_readwrite!(respond, b'!', 1, libc::seccomp_notif_resp);
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Access {
     Allowed,
     /// Refused, which is no reason for the program to fail.
     Ignored,
     Refused,
+    /// It succeeds without effect.
+    Pretended,
 }
 
 /// Restricts this thread and its future children.
@@ -80,6 +88,16 @@ pub(crate) fn restrict(report_refusal: fn()) -> io::Result<()> {
     Ok(())
 }
 
+/// Returns the kernel's `AUDIT_ARCH_*` for this program: its ELF machine, with flags for 64 bits and for the byte order.
+fn architecture() -> io::Result<u32> {
+    const IS_64_BIT: u32 = 1 << 31;
+    const BYTE_ORDER: u32 = if cfg!(target_endian = "little") { 1 << 30 } else { 0 };
+
+    let mut machine = [0; 2];
+    File::open("/proc/self/exe")?.read_exact_at(&mut machine, offset_of!(libc::Elf64_Ehdr, e_machine) as u64)?;
+    Ok(u32::from(u16::from_ne_bytes(machine)) | IS_64_BIT | BYTE_ORDER)
+}
+
 fn install_filter() -> io::Result<OwnedFd> {
     let statement = |code: u32, k| sock_filter { code: code as u16, jt: 0, jf: 0, k };
     let load = |offset: usize| statement(BPF_LD | BPF_W | BPF_ABS, offset as u32);
@@ -87,11 +105,11 @@ fn install_filter() -> io::Result<OwnedFd> {
 
     let mut code = vec![
         load(offset_of!(seccomp_data, arch)),
-        sock_filter { jt: 1, ..compare(ARCHITECTURE.ok_or(io::ErrorKind::Unsupported)?) },
+        sock_filter { jt: 1, ..compare(architecture()?) },
         statement(BPF_RET, SECCOMP_RET_KILL_PROCESS),
         load(offset_of!(seccomp_data, nr)),
     ];
-    for (call, action) in RULES {
+    for (call, action) in RULES.into_iter().chain(SOCKETCALL.map(|call| (call, SECCOMP_RET_USER_NOTIF))) {
         code.extend([sock_filter { jf: 1, ..compare(call as u32) }, statement(BPF_RET, action)]);
     }
     code.push(statement(BPF_RET, SECCOMP_RET_ALLOW));
@@ -113,7 +131,7 @@ fn supervise(listener: &OwnedFd, report_refusal: fn()) {
         // SAFETY: this request fills a `seccomp_notif`.
         unsafe { ioctls::receive(listener.as_raw_fd(), &raw mut call) }?;
 
-        let access = read_address(&call).map_or(Access::Refused, |address| judge(&address));
+        let access = judge_call(&call, SOCKETCALL).unwrap_or(Access::Refused);
         if access == Access::Refused {
             first_refusal.call_once(report_refusal);
         }
@@ -122,6 +140,7 @@ fn supervise(listener: &OwnedFd, report_refusal: fn()) {
             Access::Allowed => response.flags = libc::SECCOMP_USER_NOTIF_FLAG_CONTINUE as u32,
             // Clients would retry after ECONNREFUSED.
             Access::Ignored | Access::Refused => response.error = -libc::EACCES,
+            Access::Pretended => {}
         }
         // SAFETY: this request reads a `seccomp_notif_resp`.
         unsafe { ioctls::respond(listener.as_raw_fd(), &raw mut response) }
@@ -131,11 +150,30 @@ fn supervise(listener: &OwnedFd, report_refusal: fn()) {
     while matches!(answer(), Ok(_) | Err(Errno::EINTR | Errno::ENOENT)) {}
 }
 
-/// Returns the destination of a call. It is empty for a socket that is connected already.
-fn read_address(call: &seccomp_notif) -> io::Result<Vec<u8>> {
+/// Decides about a call that the filter has passed on. `socketcall` is the number of that call, if there is one.
+fn judge_call(call: &seccomp_notif, socketcall: Option<c_long>) -> io::Result<Access> {
     let memory = File::open(format!("/proc/{}/mem", call.pid))?;
-    let arguments = call.data.args;
-    let (pointer, length) = match c_long::from(call.data.nr) {
+    let mut number = c_long::from(call.data.nr);
+    let mut arguments = call.data.args;
+
+    if Some(number) == socketcall {
+        let found = SUBCALLS.into_iter().find(|(subcall, ..)| *subcall == arguments[0] as u32);
+        let Some((_, direct, count)) = found else { return Ok(Access::Allowed) };
+        let mut words = [[0; 8]; 6];
+        memory.read_exact_at(words[..count].as_flattened_mut(), arguments[1])?;
+        number = direct;
+        arguments = words.map(u64::from_ne_bytes);
+    }
+
+    if number == libc::SYS_listen {
+        return Ok(Access::Pretended);
+    }
+    read_address(&memory, number, arguments).map(|address| judge(&address))
+}
+
+/// Returns the destination of a call. It is empty for a socket that is connected already.
+fn read_address(memory: &File, number: c_long, arguments: [u64; 6]) -> io::Result<Vec<u8>> {
+    let (pointer, length) = match number {
         libc::SYS_connect => (arguments[1], arguments[2] as u32),
         libc::SYS_sendto => (arguments[4], arguments[5] as u32),
         _ => {
@@ -183,5 +221,32 @@ fn judge(address: &[u8]) -> Access {
             }
         }
         _ => Access::Refused,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use nix::sys::socket::{SockaddrIn, SockaddrLike};
+
+    /// Judges a `socketcall(2)` as if this process had made it.
+    fn judge_subcall(subcall: u64, arguments: &[u64]) -> Access {
+        const NUMBER: i32 = 102;
+        let args = [subcall, arguments.as_ptr().expose_provenance() as u64, 0, 0, 0, 0];
+        let data = seccomp_data { nr: NUMBER, arch: 0, instruction_pointer: 0, args };
+        judge_call(&seccomp_notif { id: 0, pid: std::process::id(), flags: 0, data }, Some(NUMBER.into())).unwrap()
+    }
+
+    #[test]
+    fn calls_through_socketcall_are_judged_like_direct_ones() {
+        for (port, expected) in [(DNS_PORT, Access::Allowed), (80, Access::Refused)] {
+            let address = SockaddrIn::new(192, 0, 2, 1, port);
+            let pointer = address.as_ptr().expose_provenance() as u64;
+            let length = u64::from(address.len());
+            assert_eq!(judge_subcall(3, &[5, pointer, length]), expected, "connect");
+            assert_eq!(judge_subcall(11, &[5, 0, 0, 0, pointer, length]), expected, "sendto");
+        }
+        assert_eq!(judge_subcall(4, &[5, 1]), Access::Pretended, "listen");
+        assert_eq!(judge_subcall(1, &[2, 1, 0]), Access::Allowed, "socket");
     }
 }

@@ -220,7 +220,9 @@ fn key_and_text<'a>(map: &'a Map, prefix: &str, name: &str) -> Option<(String, &
 
 /// Returns a cluster's multicast group if none is configured (`get_cluster_mcast_addr`).
 fn generated_multicast(cluster: &str, link: usize, v6: bool) -> IpAddr {
-    let sum = cluster.bytes().fold(0i32, |sum, byte| sum.wrapping_shl(1).wrapping_add(i32::from(byte as i8)));
+    // Whether `char` has a sign depends on the processor, and upstream's nodes must get the same group.
+    let sum =
+        cluster.bytes().fold(0i32, |sum, byte| sum.wrapping_shl(1).wrapping_add(i32::from(byte as std::ffi::c_char)));
     let id = (sum as u16).wrapping_add(link as u16);
     if v6 {
         IpAddr::V6(Ipv6Addr::new(0xff15, 0, 0, 0, 0, 0, 0, id))
