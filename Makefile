@@ -34,7 +34,7 @@ SELECTION = --libs "$(LIBS)" --programs "$(PROGRAMS)"
 
 # See xtask/suites.txt. make passes their settings in the environment.
 SETS = check ci release-check
-SUITES = abi audit bench chaos clusters components fuzz guides kernels lint packages parity rings sanitize sim status test traps upstream
+SUITES = abi audit bench chaos clusters components debian-testing fuzz guides kernels lint packages parity rings sanitize sim status test traps upstream
 
 all:
 	$(XTASK) build

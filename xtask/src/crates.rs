@@ -34,7 +34,7 @@ pub(crate) struct Crates(BTreeMap<String, Crate>);
 impl Crates {
     /// Runs `cargo metadata` for this machine's architecture, which downloads missing crates.
     pub(crate) fn read() -> Result<Crates> {
-        let target = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
+        let target = run::host_triple()?;
         let mut cargo = run::cargo();
         cargo.args(["metadata", "--format-version", "1", "--locked", "--filter-platform", &target]);
         let metadata = run::output(&mut cargo)?;

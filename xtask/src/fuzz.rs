@@ -45,7 +45,7 @@ pub fn fuzz(keep: bool) -> Result<()> {
 fn build() -> Result<Paths> {
     let folder = layout::target()?.join("fuzz");
     // with an explicit target, the flags do not apply to build scripts and macros
-    let triple = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
+    let triple = run::host_triple()?;
     let mut cargo = run::cargo();
     cargo.args(["build", "--package", "fuzz", "--bin", "fuzz", "--features", "libfuzzer", "--profile", "fuzz"]);
     cargo.args(["--target", &triple, "--target-dir"]).arg(&folder);

@@ -55,6 +55,15 @@ pub const NEWER: Generation = Generation {
     ],
 };
 
+/// The name of Debian testing, which also has the [`NEWER`] generation.
+pub(crate) const TESTING: &str = "forky";
+
+/// Returns whether this machine runs Debian testing.
+#[must_use]
+pub fn is_debian_testing() -> bool {
+    std::fs::read_to_string("/etc/debian_version").is_ok_and(|version| version.starts_with(TESTING))
+}
+
 /// The setting that chooses a generation.
 const SETTING: &str = "PACEMAKER_ABI";
 
@@ -83,6 +92,12 @@ fn choose_version(setting: &str, system: Option<String>) -> (String, &'static st
         (None, Some(version)) => (version, "as on this system"),
         (None, None) => (NEWER.pacemaker.to_owned(), "by default, because this system has no Pacemaker"),
     }
+}
+
+/// Returns the version of pacemaker that the libraries are built for.
+#[must_use]
+pub fn system_version() -> &'static str {
+    &VERSION.0
 }
 
 /// Fails if the setting names no generation.

@@ -162,9 +162,15 @@ pub struct Layout {
     has_own_libdir: bool,
 }
 
+/// Returns the directory in which the Debian system at `root` has this architecture's libraries.
+#[must_use]
+pub fn debian_libraries(root: impl AsRef<Path>) -> PathBuf {
+    root.as_ref().join("usr/lib").join(crate::requirements::multiarch())
+}
+
 /// Returns where a system keeps its libraries below the prefix `usr`: as Debian, as Red Hat and SUSE, or else in `lib`.
 fn library_directory(usr: &Path) -> String {
-    let multiarch = format!("lib/{}-linux-gnu", std::env::consts::ARCH);
+    let multiarch = format!("lib/{}", crate::requirements::multiarch());
     if usr.join(&multiarch).is_dir() {
         multiarch
     } else if usr.join("lib64").symlink_metadata().is_ok_and(|found| found.is_dir()) {
@@ -378,7 +384,7 @@ mod tests {
         fs::create_dir(usr.path().join("lib64")).unwrap();
         assert_eq!(library_directory(usr.path()), "lib64");
 
-        let multiarch = format!("lib/{}-linux-gnu", std::env::consts::ARCH);
+        let multiarch = format!("lib/{}", crate::requirements::multiarch());
         fs::create_dir_all(usr.path().join(&multiarch)).unwrap();
         assert_eq!(library_directory(usr.path()), multiarch);
     }

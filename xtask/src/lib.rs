@@ -26,6 +26,7 @@ mod crates;
 pub mod deb;
 mod debian_12;
 pub mod debian_13;
+pub mod debian_testing;
 pub mod debootstrap;
 pub mod declarations;
 pub mod families;

@@ -4,7 +4,7 @@
 use clap::{Args, Parser};
 use std::process::ExitCode;
 use xtask::{
-    Result, audit, build, deb, debian_13, format, fuzz,
+    Result, audit, build, deb, debian_13, debian_testing, format, fuzz,
     generation::{self, Generation},
     install,
     layout::Layout,
@@ -49,6 +49,8 @@ enum Task {
     Audit,
     /// Runs the C programs on libraries that are built with AddressSanitizer.
     Sanitize,
+    /// Builds and tests on Debian testing.
+    DebianTesting { check: debian_testing::Check },
     /// Builds and runs the fuzzers.
     Fuzz {
         /// Replace the committed corpus by the inputs that were found.
@@ -96,6 +98,7 @@ fn perform(task: Task) -> Result<()> {
         Task::Format => format::check(),
         Task::Audit => audit::audit(),
         Task::Sanitize => sanitize::sanitize(),
+        Task::DebianTesting { check } => debian_testing::run(check),
         Task::Fuzz { keep } => fuzz::fuzz(keep),
     }
 }

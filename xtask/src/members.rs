@@ -8,7 +8,12 @@ use crate::{
     stage::Stage,
 };
 use core_types::paths::PACEMAKER_FEATURES;
-use std::{env, path::PathBuf, process::Command, sync::LazyLock};
+use std::{
+    env,
+    path::{Path, PathBuf},
+    process::Command,
+    sync::LazyLock,
+};
 use virtual_hosts::{
     cluster::{Build, Member, Part},
     host::System,
@@ -37,12 +42,16 @@ fn system(member: Member) -> Result<Option<System>> {
     if member.is_debian_13 { debian_13::system().map(Some) } else { OTHER.clone().transpose() }
 }
 
-/// Returns the system in a folder, after recording its release of pacemaker there, as Systole's packages do.
+/// Returns the system in a folder, after recording its release of pacemaker there.
 fn adopt(root: PathBuf) -> Result<System> {
-    let features = run::output(Command::new("chroot").arg(&root).args(["/usr/sbin/pacemakerd", "--features"]))
-        .map_err(|reason| format!("STACK_ROOT must name a system with pacemaker: {reason}"))?;
-    install_item(&Item::new(Layout::below(&root).with_destdir(PACEMAKER_FEATURES), Content::Text(features), 0o644))?;
+    record_release(&root).map_err(|reason| format!("STACK_ROOT must name a system with pacemaker: {reason}"))?;
     Ok(System { root, shared: layout::target()? })
+}
+
+/// Records a system's release of pacemaker, as Systole's packages do.
+pub(crate) fn record_release(root: &Path) -> Result<()> {
+    let features = run::output(Command::new("chroot").arg(root).args(["/usr/sbin/pacemakerd", "--features"]))?;
+    install_item(&Item::new(Layout::below(root).with_destdir(PACEMAKER_FEATURES), Content::Text(features), 0o644))
 }
 
 /// Returns the staged tools, each with the path of Debian's. `crm_simulate` is left out, so that another scheduler judges results.

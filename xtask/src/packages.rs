@@ -1,10 +1,10 @@
 //! Installs the Debian packages that building and testing need.
 
 use crate::requirements::{
-    APT, ARM64, BUILD, CHECK, CLUSTER_SOFTWARE, DEB, DEBOOTSTRAP, DRILL, FENCING, LAB, LINT, MACHINES, PLAYGROUND,
-    Requirement, STACK, UNPACKED, missing_packages,
+    APT, ARM64, BUILD, C_PROGRAMS, CHECK, CLUSTER_SOFTWARE, DEB, DEBOOTSTRAP, DRILL, FENCING, LAB, LINT, MACHINES,
+    PLAYGROUND, Requirement, STACK, UNPACKED, missing_packages,
 };
-use crate::{Result, layout, run};
+use crate::{Result, generation, layout, run};
 use std::{path::PathBuf, process::Command};
 
 /// The releases of pacemaker that Debian has, with its suites.
@@ -49,6 +49,9 @@ pub(crate) fn for_lint() -> Result<()> {
 /// Installs the missing packages for clusters with pacemaker and other software. Also unpacks
 /// `pacemaker-remoted`.
 pub fn for_pacemaker() -> Result<()> {
+    if generation::is_debian_testing() {
+        return for_debian_testing();
+    }
     for_playground()?;
     ensure_installed(&CLUSTER_SOFTWARE)?;
     unpack(&UNPACKED)
@@ -99,9 +102,19 @@ pub fn for_machines() -> Result<()> {
 
 /// Installs the missing packages for tests and benchmarks. Also unpacks `pacemaker-remoted`, and downloads pacemaker's sources.
 pub fn for_check() -> Result<()> {
-    ensure_installed(&[&BUILD[..], &DEB, &LINT, &CHECK, &STACK, &DRILL].concat())?;
+    if generation::is_debian_testing() {
+        return for_debian_testing();
+    }
+    ensure_installed(&[&BUILD[..], &DEB, &LINT, &C_PROGRAMS, &CHECK, &STACK, &DRILL].concat())?;
     unpack(&UNPACKED)?;
     DEBIAN.into_iter().try_for_each(|release| pacemaker_source_of(release).map(drop))
+}
+
+/// Installs the missing packages for the tests that run on Debian testing, which lacks some that the others need. Also unpacks
+/// `pacemaker-remoted`.
+pub(crate) fn for_debian_testing() -> Result<()> {
+    ensure_installed(&[&BUILD[..], &STACK, &DRILL, &C_PROGRAMS].concat())?;
+    unpack(&UNPACKED)
 }
 
 /// Installs the missing packages for building the C examples in every way.

@@ -3,7 +3,7 @@
 #[path = "../../src/sys/prerequisites/packages.rs"]
 mod for_build;
 
-pub(crate) use for_build::{ALREADY_CHECKED, APT, BUILD, Requirement, missing_packages};
+pub(crate) use for_build::{ALREADY_CHECKED, APT, BUILD, Requirement, missing_packages, multiarch};
 use for_build::{CLANG, COMPILER, DBUS, GLIB, GNUTLS, KNET, LINKER, LZMA, PKG_CONFIG, QB, XML, XSLT, ZSTD, require};
 
 /// The crates that need a part of [`BUILD`], by the beginning of their names.
@@ -40,8 +40,22 @@ pub(crate) const DEB: [Requirement; 3] =
 pub(crate) const RPM: [Requirement; 3] =
     [require("rpmbuild", "rpm"), require("debugedit", "debugedit"), require("eu-strip", "elfutils")];
 
-/// What tests and benchmarks need.
-pub(crate) const CHECK: [Requirement; 41] = [
+/// What the C programs in `capi-tests` need, beside [`STACK`].
+pub(crate) const C_PROGRAMS: [Requirement; 10] = [
+    require("/usr/include/corosync/cpg.h", "libcpg-dev"),
+    require("/usr/include/corosync/cfg.h", "libcfg-dev"),
+    require("/usr/include/corosync/cmap.h", "libcmap-dev"),
+    require("/usr/include/corosync/quorum.h", "libquorum-dev"),
+    require("/usr/include/corosync/votequorum.h", "libvotequorum-dev"),
+    require("/usr/include/corosync/sam.h", "libsam-dev"),
+    require("/usr/include/corosync/corotypes.h", "libcorosync-common-dev"),
+    require("/usr/include/pacemaker/crm/cib.h", "pacemaker-dev"),
+    require("c++", "g++"),
+    require("/usr/lib/ocf/resource.d/pacemaker/Stateful", "pacemaker-resource-agents"),
+];
+
+/// What tests and benchmarks need, beside [`C_PROGRAMS`].
+pub(crate) const CHECK: [Requirement; 33] = [
     require("gpg", "gpg"),
     require("gpg-agent", "gpg-agent"),
     require("curl", "curl"),
@@ -59,14 +73,6 @@ pub(crate) const CHECK: [Requirement; 41] = [
     require("corosync-vqsim", "corosync-vqsim"),
     require("crm_diff", "pacemaker-cli-utils"),
     require("/usr/share/pacemaker/pacemaker-3.9.rng", "pacemaker-common"),
-    require("/usr/include/corosync/cpg.h", "libcpg-dev"),
-    require("/usr/include/corosync/cfg.h", "libcfg-dev"),
-    require("/usr/include/corosync/cmap.h", "libcmap-dev"),
-    require("/usr/include/corosync/quorum.h", "libquorum-dev"),
-    require("/usr/include/corosync/votequorum.h", "libvotequorum-dev"),
-    require("/usr/include/corosync/sam.h", "libsam-dev"),
-    require("/usr/include/corosync/corotypes.h", "libcorosync-common-dev"),
-    require("/usr/include/pacemaker/crm/cib.h", "pacemaker-dev"),
     require("/usr/lib/pacemaker/pacemaker-based", "pacemaker"),
     require("/usr/bin/dbus-daemon", "dbus-daemon"),
     require("/usr/include/stdio.h", "libc6-dev"),
@@ -196,6 +202,7 @@ pub(crate) fn find_package(program: &str) -> Option<&'static str> {
     BUILD
         .iter()
         .chain(&DEB)
+        .chain(&C_PROGRAMS)
         .chain(&CHECK)
         .chain(&STACK)
         .chain(&CLUSTER_SOFTWARE)

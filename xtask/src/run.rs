@@ -78,6 +78,12 @@ pub fn lock(name: &str) -> Result<File> {
         .map_err(|error| format!("{}: {error}", path.display()))
 }
 
+/// Returns the compiler's name for this machine's target.
+pub(crate) fn host_triple() -> Result<String> {
+    let mut rustc = Command::new("rustc");
+    output(rustc.args(["--print", "host-tuple"]).current_dir(layout::root())).map(|name| name.trim().to_owned())
+}
+
 /// Returns a command for the cargo that runs this program, in the project's folder.
 pub fn cargo() -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));

@@ -24,7 +24,7 @@ pub fn sanitize() -> Result<()> {
 
 fn build_libraries(folder: &Path) -> Result<()> {
     // With an explicit target, the flags do not apply to build scripts and macros.
-    let triple = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
+    let triple = run::host_triple()?;
     let mut cargo = run::cargo();
     cargo.args(["build", "--profile", "demo", "--target", &triple, "--target-dir"]).arg(folder);
     cargo.args(build::packages_making(&build::all_libraries())?);

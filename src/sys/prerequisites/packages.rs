@@ -18,6 +18,16 @@ pub(crate) const fn require(file: &'static str, package: &'static str) -> Requir
     Requirement { file, package }
 }
 
+/// Debian's name for this architecture in the paths of libraries.
+pub(crate) fn multiarch() -> String {
+    // Rust has one name for both byte orders of a processor.
+    let processor = match std::env::consts::ARCH {
+        "powerpc64" if cfg!(target_endian = "little") => "powerpc64le",
+        other => other,
+    };
+    format!("{processor}-linux-gnu")
+}
+
 /// The program that installs packages on Debian.
 pub(crate) const APT: Requirement = require("apt-get", "apt");
 
@@ -66,7 +76,7 @@ fn is_installed(file: &str) -> bool {
         return Command::new("pkg-config").args(["--exists", module]).status().is_ok_and(|status| status.success());
     }
     let path = std::env::var_os("PATH").unwrap_or_default();
-    let multiarch = format!("/usr/lib/{}-linux-gnu", std::env::consts::ARCH);
+    let multiarch = format!("/usr/lib/{}", multiarch());
     let folders = ["/usr/sbin", "/sbin", "/usr/lib", &multiarch].map(PathBuf::from);
     std::env::split_paths(&path).chain(folders).any(|folder| folder.join(file).is_file())
 }

@@ -43,7 +43,7 @@ pub fn check(tally: &mut Tally, stage: &Stage, generation: &Generation, root: &P
     for library in generation.libraries {
         let [_, soname, _] = layout::library_files(library);
         let built = stage.built.join(format!("lib{}.so", generation.product(library)));
-        let reference = root.join(format!("usr/lib/{}-linux-gnu/{soname}", std::env::consts::ARCH));
+        let reference = xtask::layout::debian_libraries(root).join(&soname);
         tally.record(
             &format!("public symbols and dependencies of {soname}"),
             abi::compare(&built, &reference, |name| words.contains(name)),

@@ -11,7 +11,7 @@ use testkit::{
     needs,
     service::Daemons,
 };
-use xtask::{Result, layout, packages, pool, settings, stage::Stage};
+use xtask::{Result, generation, layout, packages, pool, settings, stage::Stage};
 
 /// The test for the commands of `testkit::tools`.
 const TOOLS: &str = "tools";
@@ -25,12 +25,21 @@ fn main() -> std::process::ExitCode {
 
 /// Returns a test for each folder of `capi-tests`, or for that in `ONLY`.
 fn tests() -> Result<Vec<Test>> {
-    let programs =
-        compile::programs(&layout::root().join("capi-tests")).map_err(|error| format!("capi-tests: {error}"))?;
-    let mut groups: Vec<String> = programs.into_iter().map(|program| program.group).chain([TOOLS.to_owned()]).collect();
+    let mut groups: Vec<String> =
+        list_programs()?.into_iter().map(|program| program.group).chain([TOOLS.to_owned()]).collect();
     groups.dedup();
     groups.retain(|group| !settings::is_set("ONLY") || *group == settings::text("ONLY"));
     Ok(groups.into_iter().map(|group| Test::new(group.clone(), move |_| judge(&group)).quick()).collect())
+}
+
+/// Returns the programs for this machine. On Debian testing, the component tests run those of Pacemaker 3's libraries.
+fn list_programs() -> Result<Vec<Program>> {
+    let mut programs =
+        compile::programs(&layout::root().join("capi-tests")).map_err(|error| format!("capi-tests: {error}"))?;
+    if generation::is_debian_testing() {
+        programs.retain(|program| !compile::uses_pacemaker(&program.group));
+    }
+    Ok(programs)
 }
 
 fn compare() -> Result<Vec<Line>> {
@@ -78,7 +87,7 @@ fn prepare(stage: &Stage, only: Option<&str>) -> Result<Suite> {
     let folder = layout::target()?.join("capi-tests");
     let (reference_folder, systole_folder) = (folder.join("reference"), folder.join("systole"));
     let against_systole = Against::Systole { include: &stage.includedir, libdir: &stage.libdir };
-    let mut programs = compile::programs(&tests).map_err(|error| format!("capi-tests: {error}"))?;
+    let mut programs = list_programs()?;
     programs.retain(|program| only.is_none_or(|only| only == program.group));
     // the variants of a source follow each other
     let mut sources = programs.clone();

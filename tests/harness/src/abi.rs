@@ -91,8 +91,7 @@ pub fn exported_names(library: &Path) -> Result<BTreeSet<String>> {
 /// Checks that a staged library has the SONAME, the dependencies and all symbols of Debian's, internal ones included.
 pub fn check_symbols(stage: &Stage, library: (&str, &str)) -> Result<()> {
     let [_, soname, _] = layout::library_files(library);
-    let folder = format!("/usr/lib/{}-linux-gnu", std::env::consts::ARCH);
-    compare(&stage.libdir.join(&soname), &Path::new(&folder).join(soname), |_| true)
+    compare(&stage.libdir.join(&soname), &layout::debian_libraries("/").join(soname), |_| true)
 }
 
 /// Checks that a library has the SONAME and the dependencies of the reference's, and those of its symbols that are wanted.

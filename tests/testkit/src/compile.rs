@@ -138,7 +138,8 @@ fn variants(group: &str, source: PathBuf) -> io::Result<Vec<Program>> {
 }
 
 /// Returns whether a folder's programs use pacemaker's libraries.
-pub(crate) fn uses_pacemaker(group: &str) -> bool {
+#[must_use]
+pub fn uses_pacemaker(group: &str) -> bool {
     PACEMAKER.contains(&group) || is_standalone(group)
 }
 

@@ -24,9 +24,13 @@ pub struct Generation {
 
 impl Generation {
     /// Returns the generations whose headers are on this machine. Reports the others as skipped. `DEBIAN_13=no` leaves out
-    /// the newer one, whose system takes minutes to make.
+    /// the newer one, whose system takes minutes to make. Debian testing has only its own.
     #[must_use]
     pub fn all() -> Vec<Generation> {
+        if xtask::generation::is_debian_testing() {
+            return vec![Generation { version: xtask::generation::system_version(), root: "/".into() }];
+        }
+
         let all = [("2.1.5", "/".into()), ("3.0.0", profile_folder().with_file_name("debian-13"))];
         let count = if std::env::var("DEBIAN_13").is_ok_and(|wanted| wanted == "no") { 1 } else { all.len() };
         let is_there = |generation: &Generation| {
@@ -52,7 +56,15 @@ impl Generation {
     }
 
     pub(crate) fn libraries(&self) -> PathBuf {
-        self.root.join(format!("usr/lib/{}-linux-gnu", std::env::consts::ARCH))
+        xtask::layout::debian_libraries(&self.root)
+    }
+
+    /// Returns the system's dynamic linker, whose name depends on the processor.
+    fn loader(&self) -> PathBuf {
+        let files = fs::read_dir(self.libraries()).expect("the system has libraries").flatten();
+        let is_loader = |name: &str| name.starts_with("ld-linux") || name.starts_with("ld64.so");
+        let mut loaders = files.filter(|file| file.file_name().to_str().is_some_and(is_loader));
+        loaders.next().expect("the system has a dynamic linker").path()
     }
 
     /// Returns the SONAME of one of the reference's libraries, and its number.
@@ -154,13 +166,8 @@ impl Program {
             format!("PCMK_schema_directory={}", generation.root.join("usr/share/pacemaker").display()),
         ];
         if generation.is_3() {
-            let loader = generation.libraries().join(if cfg!(target_arch = "x86_64") {
-                "ld-linux-x86-64.so.2"
-            } else {
-                "ld-linux-aarch64.so.1"
-            });
             words.extend(checker);
-            words.extend([loader.display().to_string(), "--library-path".to_owned(), search]);
+            words.extend([generation.loader().display().to_string(), "--library-path".to_owned(), search]);
         } else {
             words.push(format!("LD_LIBRARY_PATH={search}"));
             words.extend(checker);

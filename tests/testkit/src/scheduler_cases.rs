@@ -60,7 +60,7 @@ impl Sources {
     #[must_use]
     pub fn simulator(&self) -> Option<Vec<PathBuf>> {
         let system = self.folder.parent()?.join("debian-13");
-        let libraries = system.join(format!("usr/lib/{}-linux-gnu", std::env::consts::ARCH));
+        let libraries = xtask::layout::debian_libraries(&system);
         let files = libraries.read_dir().into_iter().flatten().filter_map(Result::ok);
         let loader = files.map(|file| file.path()).find(|file| file.to_string_lossy().contains("/ld-linux"));
         let schemas = PathBuf::from(format!("PCMK_schema_directory={}", self.schemas().display()));

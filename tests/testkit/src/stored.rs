@@ -22,7 +22,9 @@ fn text_of(outcome: &Outcome) -> String {
 /// Returns a program's stored output, and upstream's in the same form. With `SYSTOLE_REWRITE`, stores that first. Returns `None` if
 /// the program has none.
 pub(crate) fn read_beside(program: &Program, upstream: &Outcome) -> Option<Result<[Outcome; 2], String>> {
-    if fs::read_to_string(&program.source).is_ok_and(|text| text.contains(NOT_STORED)) {
+    // The stored outputs are those of Debian 12's releases.
+    let is_other_release = xtask::generation::is_debian_testing();
+    if is_other_release || fs::read_to_string(&program.source).is_ok_and(|text| text.contains(NOT_STORED)) {
         return None;
     }
 

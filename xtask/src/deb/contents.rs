@@ -88,7 +88,7 @@ fn library_folder() -> String {
 /// Returns the file with which a package makes the loader search that folder first, to be installed below the folder `tree`.
 pub(super) fn loader_setting(package: &str, tree: &Path) -> Item {
     // Sorted before Debian's files. The architecture is in the name, because packages of several can be installed.
-    let path = format!("etc/ld.so.conf.d/00-{package}-{}-linux-gnu.conf", std::env::consts::ARCH);
+    let path = format!("etc/ld.so.conf.d/00-{package}-{}.conf", crate::requirements::multiarch());
     let text = format!("# {package}: searched before Debian's libraries\n{}\n", library_folder());
     Item::new(tree.join(path), Content::Text(text), 0o644)
 }

@@ -111,7 +111,7 @@ impl Node {
         let (root, generation) =
             if self.member.is_debian_13 { (debian_13::system()?.root, NEWER) } else { ("/".into(), OLDER) };
         let common = generation.libraries.into_iter().filter(|(name, _)| *name == "crmcommon");
-        let directory = root.join(format!("usr/lib/{}-linux-gnu", std::env::consts::ARCH));
+        let directory = xtask::layout::debian_libraries(&root);
         let library = common.map(|library| directory.join(&layout::library_files(library)[1]));
 
         for (name, options) in [

@@ -1,4 +1,4 @@
-# Runs a command on a copy of the sources in a Debian 12 root, with this machine's Rust toolchain and crates. It is a copy because
+# Runs a command on a copy of the sources in a Debian root, with this machine's Rust toolchain and crates. It is a copy because
 # some tests boot from the root's file system, where they would not see a mount.
 root=$1 project=$2 toolchain=$3 crates=$4
 shift 4
