@@ -92,8 +92,12 @@ pub(crate) const CHECK: [Requirement; 33] = [
     require("/usr/include/heartbeat/ha_msg.h", "cluster-glue-dev"),
 ];
 
+/// Up to Debian 13, this program is in `util-linux`, which every system has.
+const PIVOT_ROOT: Requirement = require("pivot_root", "util-linux-extra");
+
 /// Packages for virtual hosts with Debian's pacemaker.
-pub(crate) const STACK: [Requirement; 9] = [
+pub(crate) const STACK: [Requirement; 10] = [
+    PIVOT_ROOT,
     require("corosync", "corosync"),
     require("ip", "iproute2"),
     require("unshare", "util-linux"),
@@ -107,7 +111,7 @@ pub(crate) const STACK: [Requirement; 9] = [
 ];
 
 /// What a sandbox runs.
-pub(crate) const SANDBOX: [Requirement; 2] = [require("ip", "iproute2"), require("unshare", "util-linux")];
+pub(crate) const SANDBOX: [Requirement; 3] = [require("ip", "iproute2"), require("unshare", "util-linux"), PIVOT_ROOT];
 
 /// What the playground needs, beside [`BUILD`] and [`STACK`].
 pub(crate) const PLAYGROUND: [Requirement; 9] = [

@@ -160,7 +160,7 @@ impl Package {
             return format!(
                 "Package: {SANDBOX}\nArchitecture: any\nSection: devel\n\
                  Depends: ${{shlibs:Depends}}, iproute2, procps, systole-corosync, systole-corosync-tools\n\
-                 Recommends: systole-standalone | systole, resource-agents\n\
+                 Recommends: systole-standalone | systole, resource-agents, util-linux-extra\n\
                  Description: runs a command in a throw-away cluster, by Systole\n \
                  The cluster has real daemons, needs no root, and leaves nothing behind. It\n \
                  is for testing programs and resource agents.\n{CREDIT}"
