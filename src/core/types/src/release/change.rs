@@ -79,6 +79,8 @@ changes! {
     MadeMetadataHasUnits: [3, 0, 0];
     /// The executor sets `OCF_OUTPUT_FORMAT` itself, so that agents on remote nodes have it, too.
     ExecutorSetsOutputFormat: [2, 1, 6];
+    /// In a bundle's `pcmk-init.env`, quotes and backslashes work as in a shell.
+    ContainerVariablesAreShellWords: [3, 0, 2];
     /// Without a DC, the local controller answers a ping for the DC, and names no node.
     PingsNeedNoDc: [2, 1, 9];
     /// Agents no longer get `PCMK_mcp` and `PCMK_quorum_type`.

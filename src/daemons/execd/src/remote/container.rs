@@ -41,10 +41,10 @@ fn daemon() -> io::Result<Command> {
     command.args(env::args_os().skip(1));
     // the file is optional
     let settings = from_vec(fs::read(CONTAINER_SETTINGS).unwrap_or_default());
-    for variable in read_variables(&settings) {
+    for variable in read_variables(&settings, sys_pacemaker_daemon::nearest_release()) {
         match variable {
             Ok((name, _)) if is_set(&command, name) => {}
-            Ok((name, value)) => _ = command.env(name, to_path(value)),
+            Ok((name, value)) => _ = command.env(name, to_path(&value)),
             Err(line) => sys_os::print_error(format_args!("{CONTAINER_SETTINGS}:{line}: ignored: write NAME=VALUE\n")),
         }
     }
