@@ -28,8 +28,8 @@ use core_types::mar::RequestHeader;
 use core_types::{CsError, RingId};
 use zerocopy::IntoBytes;
 
-pub use core_corosync_messages::votequorum::NameField;
 pub use core_corosync_messages::votequorum::ipc::{InfoReply, ListedNode, info, track};
+pub use core_corosync_messages::votequorum::{NameField, QDEVICE_SYNC_TIMEOUT};
 
 /// An event from the daemon. `context` is the value that the client passed to [`Votequorum::track_start`].
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -7,7 +7,7 @@ use corosync_client::{
     cfg::Cfg,
     cmap::{Cmap, Value, map},
     quorum::{Event, Membership, Model, Quorum},
-    votequorum::Votequorum,
+    votequorum::{QDEVICE_SYNC_TIMEOUT, Votequorum},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -17,8 +17,6 @@ use tokio::{task::spawn_blocking, time::timeout};
 
 /// Time limit for corosync's answers. It gives none while a new membership is being synchronised.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(10);
-/// Default of a quorum device's `sync_timeout`, in milliseconds.
-const DEVICE_SYNC_TIMEOUT: i64 = 30_000;
 /// Size of the IPC buffers in bytes. With the libraries' 1 MiB, the connections would take 15 of a container's 64 MiB of `/dev/shm`.
 const BUFFER: usize = 64 << 10;
 
@@ -112,7 +110,7 @@ fn read_facts(map: &Cmap<()>, votes: Votes) -> core_diagnosis::Corosync {
             .iter()
             .filter_map(|name| millis(&format!("runtime.config.totem.{name}")))
             .sum(),
-        device_sync: has_device.then(|| millis("quorum.device.sync_timeout").unwrap_or(DEVICE_SYNC_TIMEOUT)),
+        device_sync: has_device.then(|| millis("quorum.device.sync_timeout").unwrap_or(QDEVICE_SYNC_TIMEOUT.into())),
     }
 }
 

@@ -4,11 +4,10 @@
 
 use crate::service::{Host, log};
 use crate::votequorum::exec::flags;
-use crate::votequorum::state::{
-    LAST_MAN_STANDING_WINDOW, LOG, QDEVICE_SYNC_TIMEOUT, QDEVICE_TIMEOUT, Votequorum, set_key,
-};
+use crate::votequorum::state::{LAST_MAN_STANDING_WINDOW, LOG, QDEVICE_TIMEOUT, Votequorum, set_key};
 use crate::votequorum::votes::TieBreaker;
 use core_corosync_config::map::Map;
+use core_corosync_messages::votequorum::QDEVICE_SYNC_TIMEOUT;
 use core_types::{NodeId, PROCESSOR_COUNT_MAX};
 
 /// The state file with the highest number of expected votes.

@@ -5,7 +5,7 @@ use crate::votequorum::exec::flags;
 use crate::votequorum::nodes::{Node, NodeState, Nodes};
 use crate::votequorum::votes::TieBreaker;
 use core_corosync_config::map::Value;
-use core_corosync_messages::votequorum::{NameField, QDEVICE_NODEID, decode_name};
+use core_corosync_messages::votequorum::{NameField, QDEVICE_NODEID, QDEVICE_SYNC_TIMEOUT, decode_name};
 use core_types::{ConnId, CsError, NodeId, RingId};
 use std::collections::BTreeMap;
 
@@ -14,8 +14,6 @@ pub(crate) const LOG: &str = "VOTEQ";
 
 /// The default interval in which a quorum device must poll, in milliseconds (`VOTEQUORUM_QDEVICE_DEFAULT_TIMEOUT`).
 pub(crate) const QDEVICE_TIMEOUT: u32 = 10_000;
-/// The same during a sync (`VOTEQUORUM_QDEVICE_DEFAULT_SYNC_TIMEOUT`).
-pub(crate) const QDEVICE_SYNC_TIMEOUT: u32 = 30_000;
 /// The default time for which the ring must not change before last_man_standing lowers the expected votes, in
 /// milliseconds.
 pub(crate) const LAST_MAN_STANDING_WINDOW: u32 = 10_000;

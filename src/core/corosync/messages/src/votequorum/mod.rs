@@ -9,6 +9,9 @@ pub const SERVICE: &str = "votequorum";
 /// The node id that stands for the quorum device (`VOTEQUORUM_QDEVICE_NODEID`).
 pub const QDEVICE_NODEID: u32 = 0;
 
+/// The default of `quorum.device.sync_timeout`, in milliseconds (`VOTEQUORUM_QDEVICE_DEFAULT_SYNC_TIMEOUT`).
+pub const QDEVICE_SYNC_TIMEOUT: u32 = 30_000;
+
 /// Size of a quorum device's name in bytes, including its NUL (`VOTEQUORUM_QDEVICE_MAX_NAME_LEN`).
 pub const QDEVICE_NAME_MAX: usize = 255;
 
