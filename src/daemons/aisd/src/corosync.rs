@@ -4,9 +4,9 @@ use crate::system::now;
 use core_ais_engine::{GROUP, Host, PIECE_MAX, Quorum, Server, Settings, Stamp};
 use core_ais_messages::{Error, Name, Time};
 use core_types::{CsError, mar::track};
-use corosync_client::cmap::{Cmap, GET_MAX};
+use corosync_client::cmap::{Cmap, GET_MAX, Value};
 use corosync_client::cpg::{Cpg, Event, FLAG_INITIAL_TOTEM_CONF, GroupName, reason};
-use corosync_client::votequorum::{Votequorum, info};
+use corosync_client::votequorum::{QDEVICE_SYNC_TIMEOUT, Votequorum, info};
 use corosync_client::{Dispatch, EventSource, quorum};
 use std::os::fd::{AsFd, BorrowedFd};
 use std::time::{Duration, Instant};
@@ -16,8 +16,8 @@ const START_TIMEOUT: Duration = Duration::from_secs(60);
 const START_POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Time for which corosync's settings count as current.
 const SETTINGS_LIFETIME: Duration = Duration::from_secs(1);
-/// Default of a quorum device's `sync_timeout`, in milliseconds.
-const DEVICE_SYNC_TIMEOUT: u64 = 30_000;
+/// The key with the number of a ring in which this node has outlived the peer of its pair. It lasts as long as Corosync runs.
+const SURVIVED_RING: &str = "aisd.survived_ring";
 const MILLISECOND: Time = 1_000_000;
 
 /// The local corosync.
@@ -29,7 +29,9 @@ pub(crate) struct Corosync {
     votes: Option<Votequorum>,
     /// `None` if the settings must be read again.
     settings_read: Option<Instant>,
-    has_ring: bool,
+    ring: Option<u64>,
+    /// What this daemon has stored as [`SURVIVED_RING`].
+    survived_ring: Option<u64>,
     /// A message that corosync had no room for.
     refused: Option<Vec<u8>>,
 }
@@ -78,7 +80,7 @@ impl Corosync {
         }
         let quorum = patiently(|| quorum::Quorum::connect_with_model(quorum::Model::V0))?;
         let votes = quorum.has_provider().then(|| patiently(Votequorum::connect)).transpose()?;
-        Ok(Corosync { group, quorum, map, votes, settings_read: None, has_ring: false, refused: None })
+        Ok(Corosync { group, quorum, map, votes, settings_read: None, ring: None, survived_ring: None, refused: None })
     }
 
     pub(crate) fn node(&self) -> Result<u32, CsError> {
@@ -94,7 +96,7 @@ impl Corosync {
     /// all nodes need the same lease, also those whose device does not run.
     fn read_device_wait(&self) -> Result<u64, CsError> {
         match self.map.value("quorum.device.model") {
-            Ok(_) => Ok(self.map.number("quorum.device.sync_timeout").unwrap_or(DEVICE_SYNC_TIMEOUT)),
+            Ok(_) => Ok(self.map.number("quorum.device.sync_timeout").unwrap_or(QDEVICE_SYNC_TIMEOUT.into())),
             Err(CsError::NotExist) => Ok(0),
             Err(error) => Err(error),
         }
@@ -109,7 +111,12 @@ impl Corosync {
         let votes = self.votes.as_ref().map(|votes| votes.info(0)).transpose()?;
         let is_pair = votes.is_some_and(|votes| votes.flags & info::TWONODE != 0 && votes.highest_expected > 1);
 
-        Ok(Settings { stall: milliseconds.saturating_mul(MILLISECOND), is_pair })
+        let peer = match votes.filter(|_| is_pair) {
+            Some(own) => self.map.nodes()?.into_keys().find(|node| *node != own.nodeid),
+            None => None,
+        };
+
+        Ok(Settings { stall: milliseconds.saturating_mul(MILLISECOND), is_pair, peer })
     }
 
     /// Passes corosync's settings to the server, unless it has just got them. While corosync is busy, the old ones stay.
@@ -124,7 +131,8 @@ impl Corosync {
 
     /// Joins the group, and returns when the server knows the ring.
     pub(crate) fn join(&mut self, server: &mut Server) -> Result<(), CsError> {
-        server.handle_settings(patiently(|| self.read_settings())?);
+        let settings = patiently(|| self.read_settings())?;
+        server.handle_settings(settings);
         if self.quorum.has_provider() {
             patiently(|| self.quorum.track_start(track::CHANGES))?;
         } else {
@@ -133,8 +141,26 @@ impl Corosync {
         patiently(|| self.group.join(GroupName::new(GROUP).ok_or(CsError::NameTooLong)?))?;
         patiently(|| {
             self.receive(server)?;
-            if self.has_ring { Ok(()) } else { Err(CsError::TryAgain) }
-        })
+            self.ring.ok_or(CsError::TryAgain)
+        })?;
+
+        if let Some(peer) = settings.peer
+            && self.map.number(SURVIVED_RING) == self.ring
+        {
+            server.handle_exit(peer);
+        }
+        Ok(())
+    }
+
+    /// Stores that the peer of this pair is down. Otherwise a restarted daemon would wait for a fencing that never comes.
+    pub(crate) fn store_survival(&mut self, server: &Server) {
+        if let Some(ring) = self.ring
+            && self.survived_ring != self.ring
+            && server.has_outlived_peer()
+            && self.map.set_value(SURVIVED_RING, &Value::U64(ring)).is_ok()
+        {
+            self.survived_ring = self.ring;
+        }
     }
 
     pub(crate) fn group_fd(&self) -> BorrowedFd<'_> {
@@ -156,7 +182,7 @@ impl Corosync {
                 }
             }
             Event::Ring { ring, members } => {
-                self.has_ring = true;
+                self.ring = Some(ring.seq);
                 self.settings_read = None;
                 server.handle_ring(ring.seq, describe(&self.map, &members));
             }

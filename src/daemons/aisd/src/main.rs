@@ -103,6 +103,7 @@ fn run() -> Result<Infallible, Failure> {
         clients.close_silent(&mut server);
         carry_out(&mut server, &mut clients);
         pacemaker.ask(&server);
+        corosync.store_survival(&server);
         let time = now();
         let longest = if corosync.send(&mut server, time)? { SLEEP_MAX } else { RETRY_DELAY };
         let left = server.deadline(time).saturating_sub(time.steady).saturating_add(MILLISECOND - 1) / MILLISECOND;

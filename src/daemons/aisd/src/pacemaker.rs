@@ -21,6 +21,8 @@ use std::time::Duration;
 const CLIENT_NAME: &str = "aisd";
 /// Shortest time between two inquiries.
 const INTERVAL: Duration = Duration::from_millis(500);
+/// Finds the sign of fabric fencing: a node that was only cut off must be unfenced.
+const UNFENCING: &str = "/cib/configuration//nvpair[@name='provides' or @name='requires'][@value='unfencing']";
 const SECOND: Time = 1_000_000_000;
 
 /// The reason why Pacemaker, which runs, has not answered.
@@ -100,6 +102,7 @@ fn inquire(nodes: &[u32]) -> Result<Vec<(u32, Fencing)>, Unanswered> {
         connected => connected?,
     };
     let is_enabled = is_fencing_enabled(&mut cib)?;
+    let is_fabric = is_enabled && cib.search(UNFENCING)?.is_some();
     let mut fencer = fencer::Client::connect(CLIENT_NAME)?;
 
     let mut answers = Vec::new();
@@ -113,7 +116,7 @@ fn inquire(nodes: &[u32]) -> Result<Vec<(u32, Fencing)>, Unanswered> {
         let successes = history.iter().filter(|entry| entry.state == fencer::State::Done && entry.action != "on");
         let last_success =
             successes.map(|entry| entry.ended.0.saturating_mul(SECOND).saturating_add(entry.ended.1)).max();
-        answers.push((*node, Fencing { last_success, is_expected }));
+        answers.push((*node, Fencing { last_success, is_expected, is_fabric }));
     }
     Ok(answers)
 }

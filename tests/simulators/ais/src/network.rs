@@ -95,6 +95,8 @@ pub struct Network {
     is_always_quorate: bool,
     /// Whether Pacemaker is going to fence lost nodes.
     has_fencing: bool,
+    /// Whether a fenced node keeps running.
+    has_fabric_fencing: bool,
     /// The time of day of each node's last fencing.
     fenced: BTreeMap<u32, Time>,
     /// The node whose Corosync hangs, so that its daemon learns nothing.
@@ -172,7 +174,8 @@ impl Network {
         let mut server = Server::new(Identity { node: id(node), incarnation, boot_time: 0 }, |pid, _| {
             vec![Process { pid, start: 0 }]
         });
-        server.handle_settings(Settings { stall: LEASE / 3 * 2, is_pair: self.votes == Votes::TwoNode });
+        let is_pair = self.votes == Votes::TwoNode;
+        server.handle_settings(Settings { stall: LEASE / 3 * 2, is_pair, peer: is_pair.then(|| id(1 - node)) });
         self.daemons.insert(
             node,
             Daemon {
@@ -204,6 +207,12 @@ impl Network {
         self.has_fencing = true;
     }
 
+    /// Like [`Network::enable_fencing`], with a device that leaves its target running.
+    pub fn enable_fabric_fencing(&mut self) {
+        self.enable_fencing();
+        self.has_fabric_fencing = true;
+    }
+
     /// Records a node's fencing in Pacemaker's history.
     pub fn confirm_fencing(&mut self, node: usize) {
         self.fenced.insert(id(node), self.now(node).wall);
@@ -233,6 +242,8 @@ impl Network {
     pub fn power_off(&mut self, node: usize) {
         self.daemons.remove(&node);
         self.newcomer = Some(node);
+        // the fencer's history is only in memory, so the node will not know of its peer's earlier fencing
+        self.fenced.clear();
         self.confirm_fencing(node);
         let sides: Vec<u64> = (0..self.rings.len()).map(|other| u64::from(other == node)).collect();
         self.regroup(&sides, 0);
@@ -351,7 +362,10 @@ impl Network {
         *last = place.or(*last);
         for lost in server.awaited_nodes() {
             let last_success = self.fenced.get(&lost).copied();
-            server.handle_fencing(lost, Fencing { last_success, is_expected: self.has_fencing });
+            server.handle_fencing(
+                lost,
+                Fencing { last_success, is_expected: self.has_fencing, is_fabric: self.has_fabric_fencing },
+            );
             // the news can release answers that have waited since the last message
             place = *last;
         }

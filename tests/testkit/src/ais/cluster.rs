@@ -123,6 +123,11 @@ impl Ais {
     pub fn start_aisd(&mut self, host: usize) {
         let script = format!("corosync-quorumtool -s | grep -q '^Total votes: *{} *$'", self.hosts.size());
         wait_until(&format!("host {host} sees all members"), || shell(&self.host(host), &script).success());
+        self.spawn_aisd(host);
+    }
+
+    /// Like [`Ais::start_aisd`], in whichever ring the host is.
+    pub fn spawn_aisd(&mut self, host: usize) {
         // below a shell, because nsenter stays stopped when a test stops and continues its child
         self.spawn(host, Path::new("sh"), &["-c", r#""$0"; exit"#, &self.aisd.clone()]);
         wait_until(&format!("aisd serves on host {host}"), || {

@@ -7,7 +7,7 @@ use crate::services::Stamp;
 use core_ais_messages::{TIME_END, Time};
 
 /// Time between two pulses while this node holds locks.
-const PULSE_INTERVAL: Time = 1_000_000_000;
+pub(crate) const PULSE_INTERVAL: Time = 1_000_000_000;
 
 /// What is due.
 pub(crate) enum Due {

@@ -82,6 +82,10 @@ pub(crate) struct Replica {
     members: BTreeSet<u32>,
     ring: Option<u64>,
     is_alone: bool,
+    /// Whether a peer outside the ring may be quorate, too.
+    is_half_of_pair: bool,
+    /// The term of the current round that half of a pair has not reported. See [`Replica::claim_term`].
+    withheld_term: Option<u64>,
     quorum: Option<Quorum>,
     round: Option<Round>,
     /// The quorum that this node has reported in the round.
@@ -111,6 +115,8 @@ impl Replica {
             members: BTreeSet::new(),
             ring: None,
             is_alone: false,
+            is_half_of_pair: false,
+            withheld_term: None,
             quorum: None,
             round: None,
             reported: None,
@@ -191,6 +197,18 @@ impl Replica {
         }
     }
 
+    pub(crate) fn set_half_of_pair(&mut self, is_half_of_pair: bool) {
+        self.is_half_of_pair = is_half_of_pair;
+    }
+
+    /// Lets half of a pair win the next merge, now that it may make changes. Until then its quorum must not count, because the other
+    /// half may be the one that makes them. No other daemon has to agree, since this one is alone.
+    pub(crate) fn claim_term(&mut self) {
+        if let Some((history, term)) = self.history.as_mut().zip(self.withheld_term.take()) {
+            history.term = history.term.max(term);
+        }
+    }
+
     pub(crate) fn handle_quorum(&mut self, quorum: Quorum) {
         self.quorum = Some(quorum);
         self.report();
@@ -203,6 +221,7 @@ impl Replica {
         self.releases.clear();
         self.round = round;
         self.reported = None;
+        self.withheld_term = None;
         self.pieces_sent = 0;
         self.outbox.rewind();
         self.report();
@@ -219,10 +238,12 @@ impl Replica {
         if self.reported.is_none() && !self.is_synchronized() {
             let history = self.history.filter(|_| self.birth.is_some());
             let is_newcomer = self.is_alone && history.is_none_or(|history| history.term == 0);
+            self.withheld_term = term.filter(|_| self.is_half_of_pair && !self.has_peers());
+            let is_doubtful = is_newcomer || self.withheld_term.is_some();
             let report = Report {
                 members: self.members.clone(),
                 history,
-                term: term.map(|term| if is_newcomer { 0 } else { term }),
+                term: term.map(|term| if is_doubtful { 0 } else { term }),
                 boot_time: self.identity.boot_time,
             };
             self.outbox.set_preface(frame::encode(&report));

@@ -69,6 +69,13 @@ impl Server {
     /// Handles Corosync's settings, at the start and whenever they may have changed.
     pub fn handle_settings(&mut self, settings: Settings) {
         self.absences.set_settings(settings);
+        self.replica.set_half_of_pair(self.absences.is_half_of_pair());
+    }
+
+    /// Returns whether this node is half of a pair, and knows that the peer's programs are no longer at work. A daemon that is
+    /// restarted in the same ring may be told so with [`Server::handle_exit`].
+    pub fn has_outlived_peer(&self) -> bool {
+        self.is_synchronized() && self.absences.is_half_of_pair() && self.absences.permit() == Permit::Locking
     }
 
     /// Returns the nodes for which [`Server::handle_fencing`] must be called again and again.
@@ -85,6 +92,7 @@ impl Server {
     pub fn handle_ring(&mut self, ring: u64, hosts: Vec<Host>) {
         self.replica.handle_ring(ring, hosts.len());
         self.absences.handle_ring(hosts.iter().map(|host| host.id).collect());
+        self.replica.set_half_of_pair(self.absences.is_half_of_pair());
         self.membership.handle_ring(ring, hosts, &mut self.local);
     }
 
@@ -277,20 +285,34 @@ impl Server {
         let holders = self.replica.state().lock_holders();
         let own: Vec<_> = holders.filter(|(node, _)| *node == self.local.node()).map(|(_, session)| session).collect();
 
-        match due {
-            _ if own.is_empty() => self.lease.stop(),
-            Due::Renewal => self.barrier.request_pulse(),
-            Due::Expiry => {
-                self.local
-                    .push(Output::Warning("Locks revoked, because no quorate ring has answered in time".to_owned()));
-                own.into_iter().for_each(|session| self.local.push(Output::Revoke(session)));
+        let reason = match due {
+            _ if own.is_empty() => {
+                self.lease.stop();
+                return;
             }
-        }
+            Due::Expiry => "no quorate ring has answered in time",
+            Due::Renewal if self.absences.must_yield(now) => {
+                "the peer was not fenced in time, and may have fenced this node"
+            }
+            Due::Renewal => {
+                self.barrier.request_pulse();
+                return;
+            }
+        };
+
+        self.lease.stop();
+        self.local.push(Output::Warning(format!("Locks revoked, because {reason}")));
+        own.into_iter().for_each(|session| self.local.push(Output::Revoke(session)));
     }
 
     /// Refuses and confirms calls by what the partition may do, and releases the locks of nodes that are gone.
     fn apply_permit(&mut self, now: Stamp) {
+        self.absences.tick(now);
         let permit = self.absences.permit();
+        if permit > Permit::Reading {
+            self.replica.claim_term();
+        }
+
         for (session, call) in self.replica.take_refused(permit) {
             self.local.answer(Caller { node: self.local.node(), session, call }, Err(Error::TryAgain));
         }

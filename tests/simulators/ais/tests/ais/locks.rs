@@ -104,6 +104,89 @@ fn a_split_pair_without_fencing_keeps_its_holder_and_grants_nothing() {
 }
 
 #[test]
+fn after_fabric_fencing_the_holder_is_revoked_before_the_next_grant() {
+    for (nodes, votes, hung) in [(3, Votes::Majority, Some(0)), (2, Votes::TwoNode, Some(0)), (2, Votes::TwoNode, None)]
+    {
+        let mut network = Network::with_votes(nodes, PIECE_MAX, votes);
+        network.enable_fabric_fencing();
+        let (holder, waiting) = contend(&mut network);
+        network.hang(hung);
+        regroup(&mut network, &[0, 1, 1][..nodes]);
+        network.confirm_fencing(0);
+
+        let granted = (0..60).find_map(|_| {
+            let was_revoked = network.is_revoked(holder);
+            network.wait(SECOND);
+            Some((network.finish(waiting)?, was_revoked))
+        });
+        assert_eq!(granted, Some((GRANTED, true)), "{votes:?}, {hung:?}");
+    }
+}
+
+#[test]
+fn the_half_of_a_pair_that_wins_a_fabric_fencing_keeps_its_lock() {
+    let mut network = Network::with_votes(2, PIECE_MAX, Votes::TwoNode);
+    network.enable_fabric_fencing();
+    let (holder, _) = contend(&mut network);
+    regroup(&mut network, &[0, 1]);
+    network.wait(20 * SECOND);
+
+    network.confirm_fencing(1);
+    network.wait(60 * SECOND);
+    assert_eq!(network.call(holder, unlock(1)), Ok(Reply::Done));
+}
+
+#[test]
+fn a_daemon_that_starts_in_half_of_a_pair_grants_nothing_before_a_fencing() {
+    let mut network = Network::with_votes(2, PIECE_MAX, Votes::TwoNode);
+    contend(&mut network);
+    regroup(&mut network, &[0, 1]);
+    network.kill(1);
+    network.start(1);
+    network.wait(3 * LEASE);
+
+    let rival = open(&mut network, 1, "r");
+    assert_eq!(network.call(rival, lock(1, EXCLUSIVE)), Err(Error::TryAgain));
+
+    network.confirm_fencing(0);
+    network.wait(SECOND);
+    assert_eq!(network.call(rival, lock(1, EXCLUSIVE)), GRANTED);
+}
+
+#[test]
+fn a_holder_yields_to_a_peer_that_starts_its_daemon_in_the_split_and_wins_a_fabric_fencing() {
+    let mut network = Network::with_votes(2, PIECE_MAX, Votes::TwoNode);
+    network.enable_fabric_fencing();
+    let (holder, _) = contend(&mut network);
+    network.kill(1);
+    network.settle();
+    regroup(&mut network, &[0, 1]);
+    network.start(1);
+    network.confirm_fencing(0);
+
+    let rival = open(&mut network, 1, "r");
+    while !network.is_revoked(holder) {
+        assert_eq!(network.call(rival, lock(1, EXCLUSIVE)), Err(Error::TryAgain));
+        network.wait(SECOND);
+    }
+
+    network.wait(2 * LEASE);
+    assert_eq!(network.call(rival, lock(1, EXCLUSIVE)), GRANTED);
+}
+
+#[test]
+fn half_of_a_pair_does_not_wait_for_a_peer_that_had_no_daemon() {
+    let mut network = Network::with_votes(2, PIECE_MAX, Votes::TwoNode);
+    [0, 1].into_iter().for_each(|node| network.kill(node));
+    network.start(1);
+    network.settle();
+    regroup(&mut network, &[0, 1]);
+
+    let client = open(&mut network, 1, "r");
+    assert_eq!(network.call(client, lock(1, EXCLUSIVE)), GRANTED);
+}
+
+#[test]
 fn a_grant_that_the_other_nodes_have_missed_is_not_reported() {
     let (mut network, [cut, other, _]) = cluster(&[open_resource(HANDLE, "r")]);
     let unseen = network.begin(cut, Mode::Wait, lock(1, EXCLUSIVE));

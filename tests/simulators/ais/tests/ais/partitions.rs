@@ -56,7 +56,8 @@ fn a_node_that_has_booted_alone_loses_against_its_running_peer() {
             network.power_off(booted);
             network.start(booted);
             network.settle();
-            if is_used {
+            // half of a pair refuses all that
+            if is_used && votes == Votes::NoProvider {
                 fill(&mut network, booted, "new");
             }
             regroup(&mut network, &[0, 0]);

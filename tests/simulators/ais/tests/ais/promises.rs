@@ -2,7 +2,7 @@
 
 use crate::setup::{cluster, regroup};
 use ais_sim::requests::*;
-use ais_sim::{Network, SECOND, Votes};
+use ais_sim::{LEASE, Network, SECOND, Votes};
 use core_ais_engine::PIECE_MAX;
 use core_ais_messages::limits::REMOVALS_MAX;
 use core_ais_messages::{Error, Mode, Reply, Request, TIME_END, ckpt, evt, msg};
@@ -61,7 +61,7 @@ fn a_change_at_the_moment_of_a_split_succeeds_only_on_the_quorate_side() {
 }
 
 #[test]
-fn half_of_a_pair_accepts_changes_once_no_fencing_is_to_come() {
+fn half_of_a_pair_accepts_changes_only_after_a_fencing() {
     for has_fencing in [false, true] {
         let mut network = Network::with_votes(2, PIECE_MAX, Votes::TwoNode);
         network.settle();
@@ -75,17 +75,42 @@ fn half_of_a_pair_accepts_changes_once_no_fencing_is_to_come() {
 
         let under_way = network.begin(client, Mode::Wait, send("q", "early"));
         network.regroup(&[0, 1], 9);
-        if has_fencing {
-            assert_eq!(network.finish(under_way), None);
-            assert_eq!(network.call(client, create_section("s", "data")), Err(Error::TryAgain));
-            network.confirm_fencing(1);
-            network.wait(SECOND);
-        }
+        network.wait(3 * LEASE);
+        assert_eq!(network.finish(under_way), None);
+        assert_eq!(network.call(client, create_section("s", "data")), Err(Error::TryAgain));
 
+        network.confirm_fencing(1);
+        network.wait(SECOND);
         assert_eq!(network.finish(under_way), Some(Ok(Reply::Done)));
         for request in changes() {
             network.call(client, request).unwrap();
         }
+    }
+}
+
+#[test]
+fn the_half_of_a_pair_that_has_fenced_the_other_wins_the_merge() {
+    for (winner, is_restarted) in [(0, false), (1, false), (0, true), (1, true)] {
+        let mut network = Network::with_votes(2, PIECE_MAX, Votes::TwoNode);
+        network.enable_fabric_fencing();
+        network.settle();
+        let loser = network.connect(1 - winner);
+        network.call(loser, open_checkpoint("c", Some(ROOMY))).unwrap();
+        regroup(&mut network, &[0, 1]);
+        if is_restarted {
+            network.kill(winner);
+            network.start(winner);
+        }
+
+        network.confirm_fencing(1 - winner);
+        network.wait(SECOND);
+        let writer = network.connect(winner);
+        network.call(writer, open_checkpoint("c", Some(ROOMY))).unwrap();
+        network.call(writer, create_section("s", "kept")).unwrap();
+        assert_eq!(network.call(loser, create_section("s", "lost")), Err(Error::TryAgain));
+
+        regroup(&mut network, &[0, 0]);
+        assert_eq!(network.call(loser, read("s")), Ok(Reply::Vector { data: vec!["kept".into()], failure: None }));
     }
 }
 

@@ -10,7 +10,7 @@ use std::thread;
 use std::time::Duration;
 use testkit::{
     ais::{Ais, Build},
-    pacemaker::prepare,
+    pacemaker::{prepare, shell},
     waiting::wait_until,
 };
 
@@ -177,4 +177,29 @@ pub(crate) fn the_survivor_of_a_pair_grants_locks_after_the_advised_command(clus
     let script = format!("{functions}log={}\n{}", log.display(), include_str!("follow-advice.sh"));
     prepare(&cluster.host(1), &script).unwrap();
     wait_until("the waiter has the lock", || waiter.call(lock(1, EXCLUSIVE)) == GRANTED);
+}
+
+/// The peer's daemon has exited before its node went down. A daemon that did not learn that from its predecessor would wait.
+pub(crate) fn a_restarted_daemon_knows_that_its_peer_is_down(cluster: &mut Ais) {
+    let mut session = Session::open(cluster, 1, &[open_resource(HANDLE, "disk")]);
+    let mut holder = Session::open(cluster, 0, &[open_resource(HANDLE, "disk")]);
+    assert_eq!(holder.insist(&lock(1, EXCLUSIVE)), GRANTED);
+    prepare(&cluster.host(0), "kill $(cat /run/aisd.pid)").unwrap();
+    wait_until("the exit has freed the lock", || session.call(lock(1, EXCLUSIVE)) == GRANTED);
+
+    cluster.hosts.power_off(0);
+    let host = cluster.host(1);
+    wait_until("aisd is alone", || shell(&host, "corosync-cmapctl -g aisd.survived_ring").success());
+    assert_eq!(lock_after_restart(cluster), GRANTED);
+
+    prepare(&host, "corosync-cmapctl -d aisd.survived_ring").unwrap();
+    assert_eq!(lock_after_restart(cluster), Err(Error::TryAgain));
+}
+
+/// Restarts the second node's daemon, and asks it for a lock.
+fn lock_after_restart(cluster: &mut Ais) -> Outcome {
+    let script = "pid=$(cat /run/aisd.pid); kill $pid; while [ -e /proc/$pid ]; do sleep 0.1; done";
+    prepare(&cluster.host(1), script).unwrap();
+    cluster.spawn_aisd(1);
+    Session::open(cluster, 1, &[open_resource(HANDLE, "disk")]).call(lock(1, EXCLUSIVE))
 }

@@ -61,6 +61,13 @@ fn a_pair_without_fencing_waits_for_its_administrator() {
 }
 
 #[test]
+fn half_of_a_pair_grants_locks_after_a_restart_only_if_its_peer_is_known_to_be_down() {
+    on_both_corosyncs(|corosync, build| {
+        faults::a_restarted_daemon_knows_that_its_peer_is_down(&mut Ais::start_pair(corosync, build.aisd()));
+    });
+}
+
+#[test]
 fn the_lease_includes_the_wait_for_a_quorum_device() {
     if can_run() {
         let build = Build::for_tests();
