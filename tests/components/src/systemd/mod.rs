@@ -140,7 +140,8 @@ fn handle_call(
             "slow.service" => return None,
             _ => {
                 let state = match (member, first) {
-                    ("StopUnit", _) => "inactive",
+                    // a unit that `needy` requires fails
+                    ("StopUnit", _) | (_, "needy.service") => "inactive",
                     (_, "lazy.service") => "activating",
                     (_, "stuck.service") => "reloading",
                     (_, "queued.service") => QUEUED_STATES[0],

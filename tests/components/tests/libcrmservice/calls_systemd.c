@@ -89,6 +89,9 @@ int main(int argc, char **argv)
     run("service", "web", "start", 60000);
     run("service", "script", "start", 60000);
 
+    printf("-- a required unit fails\n");
+    run("systemd", "needy", "start", 60000);
+
     printf("-- no answer\n");
     run("systemd", "slow", "start", 400);
     run("systemd", "silent", "start", 400);

@@ -25,7 +25,7 @@ fn take_lines(text: &str, is_wanted: impl Fn(&&str) -> bool) -> (String, String)
 
 /// Returns whether a line is the result of a start or restart whose job fails. Upstream's library reports a success.
 fn is_failed_start(line: &&str) -> bool {
-    line.contains("start class=systemd agent=failing ")
+    ["failing", "needy"].iter().any(|agent| line.contains(&format!("start class=systemd agent={agent} ")))
 }
 
 #[test]
@@ -41,8 +41,8 @@ fn units_are_the_same_on_both_libraries() {
 
     let (reference_failures, reference) = take_lines(&reference, is_failed_start);
     let (systole_failures, systole) = take_lines(&systole, is_failed_start);
-    assert_eq!(reference_failures.matches(" rc=0 ").count(), 2, "{reference_failures}");
-    assert_eq!(systole_failures.matches(" rc=7 ").count(), 3, "{systole_failures}");
+    assert_eq!(reference_failures.matches(" rc=0 ").count(), 3, "{reference_failures}");
+    assert_eq!(systole_failures.matches(" rc=1 ").count(), 4, "{systole_failures}");
 
     let (awaited, systole) = take_lines(&systole, |line| line.starts_with("awaited: "));
     assert_eq!(awaited.matches(" agent=queued rc=0 ").count(), 2, "{awaited}");

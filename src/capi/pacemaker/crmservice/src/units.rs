@@ -10,7 +10,7 @@ use capi_ffi::pacemaker::{Priority, Source, log};
 use core_agents::log::{BUS_CLOSED, CALL_NOT_SENT, NO_BUS, bus_error_text, reload_error_text};
 use core_agents::{
     ExecStatus, Outcome, Override, UnitAction, UnitAnswer, UnitCall, UnitStep, ocf, unit_agents, unit_exists,
-    unit_file, unit_metadata,
+    unit_file, unit_job_outcome, unit_metadata, unit_state_outcome,
 };
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -291,19 +291,21 @@ fn state_query(unit: &UnitAction) -> Option<UnitCall> {
     Some(UnitCall::Property(object, "ActiveState"))
 }
 
-/// Returns the result of an action whose job has left the unit in a state. A unit may be inactive after its start, if its
-/// program has done its work.
+/// Returns the result of an action whose job has left the unit in a state.
 fn judge_job(op: Op, accepted: Outcome, state: &UnitAnswer) -> Outcome {
     let UnitAnswer::Text(state) = state else {
         return Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Error, "Could not get the unit's state from DBus");
     };
 
     let is_stop = op.action.text().is_some_and(|action| action == "stop");
-    match (is_stop, state.as_str()) {
-        (false, "failed") => Outcome::with_reason(ocf::NOT_RUNNING, ExecStatus::Done, state.as_str()),
-        (true, "active") => Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Done, state.as_str()),
-        _ => accepted,
+    let monitor = unit_state_outcome(state);
+    if is_stop && monitor.is_success() {
+        // The executor would check again until its timeout, but this job has ended.
+        return Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Done, state.as_str());
     }
+
+    let outcome = unit_job_outcome(monitor, is_stop);
+    if outcome.code == ocf::UNKNOWN_ERROR { outcome } else { accepted }
 }
 
 /// Returns " for resource ID" for log lines, or an empty text if the action has no resource.

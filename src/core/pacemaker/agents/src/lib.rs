@@ -46,6 +46,7 @@ pub use secret::{
     stop_without_secrets_text,
 };
 pub use units::{
-    Override, UnitAction, UnitAnswer, UnitCall, UnitStep, unit_agents, unit_exists, unit_file, unit_override,
+    Override, UnitAction, UnitAnswer, UnitCall, UnitStep, unit_agents, unit_exists, unit_file, unit_job_outcome,
+    unit_override, unit_state_outcome,
 };
 pub use watch::MonitorOnExit;

@@ -235,7 +235,7 @@ impl UnitAction {
                 }
                 UnitStep::Done(Outcome::new(ocf::OK, ExecStatus::Done))
             }
-            (Stage::State, UnitAnswer::Text(state)) => UnitStep::Done(state_outcome(&state)),
+            (Stage::State, UnitAnswer::Text(state)) => UnitStep::Done(unit_state_outcome(&state)),
             (Stage::State, _) => {
                 let reason = format!("Could not get state for unit {} from DBus", self.unit);
                 UnitStep::Done(Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Error, reason))
@@ -315,11 +315,23 @@ impl UnitAction {
 }
 
 /// Converts a unit's state to the result of a monitor (`ActiveState` in org.freedesktop.systemd1(5)).
-fn state_outcome(state: &str) -> Outcome {
+#[must_use]
+pub fn unit_state_outcome(state: &str) -> Outcome {
     match state {
-        "active" => Outcome::new(ocf::OK, ExecStatus::Done),
+        _ if state == "active" || RELOAD_STATES.contains(&state) => Outcome::new(ocf::OK, ExecStatus::Done),
         "activating" | "deactivating" => Outcome::new(ocf::UNKNOWN, ExecStatus::Pending),
         state => Outcome::with_reason(ocf::NOT_RUNNING, ExecStatus::Done, state),
+    }
+}
+
+/// Converts the monitor result of a unit whose job has ended to the result of its start or stop. "Not running" is a success after a
+/// stop, and an error after a start: if a required unit fails, systemd leaves this one inactive, not failed.
+#[must_use]
+pub fn unit_job_outcome(monitor: Outcome, is_stop: bool) -> Outcome {
+    match (monitor.code, monitor.status) {
+        (ocf::NOT_RUNNING, ExecStatus::Done) if is_stop => Outcome { code: ocf::OK, ..monitor },
+        (ocf::NOT_RUNNING, ExecStatus::Done) => Outcome { code: ocf::UNKNOWN_ERROR, ..monitor },
+        _ => monitor,
     }
 }
 

@@ -10,7 +10,9 @@
 use super::operation::{State, unsigned_millis};
 use super::run::Output;
 use super::{Action, Executor, Now, OperationId};
-use core_agents::{Agent, Class, ExecStatus, Outcome, Override, UnitAction, UnitAnswer, UnitCall, UnitStep, ocf};
+use core_agents::{
+    Agent, Class, ExecStatus, Outcome, Override, UnitAction, UnitAnswer, UnitCall, UnitStep, ocf, unit_job_outcome,
+};
 use core_types::{Change, Level};
 use std::time::Duration;
 
@@ -252,18 +254,8 @@ impl Executor {
             let name = format!("{} systemd {}", operation.resource, first_attempt.action);
             let text = format!("{name} is now complete (elapsed={elapsed}ms, remaining={left}ms)");
             self.log(Level::Debug, "action_complete", text);
-            return Some(final_outcome(outcome, is_stop));
+            return Some(unit_job_outcome(outcome, is_stop));
         }
         self.schedule_retry(id, &outcome, now)
-    }
-}
-
-/// Converts the final state of a unit to the result of its start or stop. "Not running" is a success after a stop, and
-/// an error after a start.
-fn final_outcome(outcome: Outcome, is_stop: bool) -> Outcome {
-    match (outcome.code, outcome.status) {
-        (ocf::NOT_RUNNING, ExecStatus::Done) if is_stop => Outcome { code: ocf::OK, ..outcome },
-        (ocf::NOT_RUNNING, ExecStatus::Done) => Outcome { code: ocf::UNKNOWN_ERROR, ..outcome },
-        _ => outcome,
     }
 }
