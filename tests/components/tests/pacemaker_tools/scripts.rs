@@ -123,6 +123,13 @@ fn a_node_that_has_missed_a_new_secret_neither_uses_nor_spreads_the_old_one() {
 }
 
 #[test]
+fn setting_the_current_value_bans_no_node_unless_the_first_attempt_was_cut_short() {
+    let Some(host) = host() else { return };
+    let found = shell(&host, &format!("{CIB}scripts={SCRIPTS}\n{}", include_str!("scripts/scripts-same.sh")));
+    assert_eq!(found.stdout, "= 0\n= 0\nn3\n= 1\nn3\n= 0\nn2 n3\n= 0\nn2 n3\n", "{}", found.stderr);
+}
+
+#[test]
 fn a_secret_stays_in_the_cib_if_an_active_remote_node_cannot_get_it() {
     let Some(host) = host() else { return };
     let script = r#"
