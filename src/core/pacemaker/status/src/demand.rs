@@ -171,6 +171,21 @@ impl Status {
         }
     }
 
+    /// Returns whether a partition without quorum can neither run a task on a remote node nor have it done by fencing.
+    ///
+    /// Such a node still counts as online, because its connection is assigned. If its actions were runnable, the stops on other nodes
+    /// would wait for them forever.
+    fn is_beyond_minority(&self, node: NodeIndex, task: &Task) -> bool {
+        if self.options.has_quorum || !self.is_remote(node) {
+            return false;
+        }
+
+        let is_lost = |node: NodeIndex| self[node].is_unclean() && !self.can_fence(node);
+        let host = self[node].connection.and_then(|connection| self.current_node(connection));
+        // Other tasks are ordered around the connection's move, which blocks them.
+        is_lost(node) || (*task == Task::Notify && host.is_some_and(is_lost))
+    }
+
     /// Returns whether an action can run, given its node's state and the quorum.
     /// Only with `is_real` can the verdict require fencing. Under `no-quorum-policy=demote`, may lower the resource's
     /// next role.
@@ -190,6 +205,9 @@ impl Status {
         if !runs_on_dc && !state.online && (!is_guest || state.remote.requires_reset) {
             let must_fence = is_real && *task == Task::Stop && !state.is_unclean() && self[rsc].is(RscFlags::MANAGED);
             return Runnability { must_fence, obstacle: Some("offline"), ..verdict(false) };
+        }
+        if !runs_on_dc && self.is_beyond_minority(node, task) {
+            return Runnability { obstacle: Some("offline"), ..verdict(false) };
         }
         if !runs_on_dc && state.pending {
             return Runnability { obstacle: Some("pending"), ..verdict(false) };

@@ -28,6 +28,8 @@ struct Case {
     remote_attributes: &'static str,
     /// The members that are down.
     down: Vec<&'static str>,
+    /// Whether those have left without a clean stop.
+    are_lost: bool,
     /// The members on which only Corosync runs.
     pending: Vec<&'static str>,
     /// Further cluster options as `NAME=VALUE`.
@@ -99,7 +101,9 @@ impl Case {
         let mut states =
             vec![format!("<node_state id='far' uname='far' remote_node='true'>{}</node_state>", self.histories("far"))];
         for (node, attributes) in MEMBERS.into_iter().zip(self.attributes.map(pairs)) {
-            let state = if self.down.contains(&node) {
+            let state = if self.down.contains(&node) && self.are_lost {
+                "in_ccm='false' crmd='offline' join='down' expected='member'"
+            } else if self.down.contains(&node) {
                 "in_ccm='false' crmd='offline' join='down' expected='down'"
             } else if self.pending.contains(&node) {
                 "in_ccm='true' crmd='offline' join='down' expected='down'"
@@ -603,6 +607,24 @@ fn lost_connection(down: &[&'static str]) -> Case {
 #[test]
 fn minorities_spare_remote_nodes_prevents_fencing_without_quorum() {
     lost_connection(&["n2", "n3"]).assert_prevents("MinoritiesSpareRemoteNodes", "fence far", &["far_stop n1"]);
+}
+
+#[test]
+fn a_minority_stops_its_instance_of_a_notifying_clone_without_an_unreachable_remote_node() {
+    for connection in [&["n1 far start 0", "n1 far monitor 1"][..], &["n2 far start 0"]] {
+        let case = Case {
+            resources: FAR.to_owned() + &clone("db", "notify=true promotable=true"),
+            history: [connection, &["n1 db start 0", "n1 db promote 0", "far db start 0"]].concat(),
+            down: vec!["n2", "n3"],
+            are_lost: true,
+            ..Case::default()
+        };
+
+        let (actions, _) = case.run("none");
+        assert!(actions.iter().any(|action| action == "db_demote n1"), "{actions:?}");
+        assert!(actions.iter().any(|action| action == "db_stop n1"), "{actions:?}");
+        assert!(!actions.iter().any(|action| action.ends_with(" far")), "{actions:?}");
+    }
 }
 
 #[test]
