@@ -153,7 +153,7 @@ pub enum Action {
     Alert(Alert),
     /// Reset the node.
     Reset(&'static str),
-    /// Tell the next controller that the DC of a partition with quorum has let this one stop.
+    /// Tell the next controller that a DC has let this one stop, and that no other partition can have fenced it.
     RecordCleanStop,
     /// Wait for the last changes of the CIB and of attributes, leave the group, and end with this exit code.
     Leave(u8),

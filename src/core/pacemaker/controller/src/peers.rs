@@ -424,6 +424,11 @@ impl Peers {
         self.iter().any(|peer| peer.was_lost)
     }
 
+    /// Returns whether a controller has left without a clean stop or a fencing, so that it may still run elsewhere.
+    pub(crate) fn misses_any(&self) -> bool {
+        self.iter().any(|peer| peer.had_controller && !peer.is_active() && peer.expected != Expected::Down)
+    }
+
     /// Returns the number of nodes in exactly this phase of the join.
     pub(crate) fn count(&self, progress: Progress) -> usize {
         self.iter().filter(|peer| peer.progress == progress).count()

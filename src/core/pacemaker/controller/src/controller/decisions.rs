@@ -269,7 +269,10 @@ impl Controller {
     /// Enters `S_STOPPING` and ends this controller in an orderly way.
     pub(super) fn finish_stop(&mut self) {
         let is_escalated = !self.timers.is_running(Timer::Escalation);
-        if self.parts.quorum.has_quorum() && !is_escalated {
+
+        // The last nodes of a cluster stop without quorum, but nobody is left who could have fenced them.
+        let is_last = self.parts.quorum.had_quorum() && !self.peers.misses_any();
+        if (self.parts.quorum.has_quorum() || is_last) && !is_escalated {
             self.actions.push(Action::RecordCleanStop);
         }
 

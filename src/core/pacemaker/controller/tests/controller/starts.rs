@@ -174,3 +174,27 @@ fn only_a_stop_that_the_dc_has_granted_is_clean() {
         assert_eq!(cluster.clean_stops == [2], is_granted);
     }
 }
+
+#[test]
+fn the_last_node_stops_cleanly_without_quorum_unless_it_was_cut_off() {
+    let stop = |cluster: &mut Cluster, node: u32| {
+        cluster.with(node, Controller::handle_stop);
+        cluster.run_until_idle();
+        cluster.run(&[format!("<crm_event id='ID' operation='do_shutdown' on_node='n{node}' on_node_uuid='{node}'/>")]);
+    };
+
+    for is_cut_off in [false, true] {
+        let mut cluster = Cluster::with_agents();
+        for node in [3, 2] {
+            if !is_cut_off {
+                stop(&mut cluster, node);
+            }
+            cluster.power_off(node);
+        }
+        cluster.pass_seconds(5);
+
+        stop(&mut cluster, 1);
+        assert_eq!(cluster.stops.last(), Some(&(1, 0)));
+        assert_eq!(cluster.clean_stops.contains(&1), !is_cut_off);
+    }
+}
