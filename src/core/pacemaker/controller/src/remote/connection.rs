@@ -63,9 +63,9 @@ impl Remotes {
             (operation.resource.clone(), Duration::from_millis(operation.timeout.unsigned_abs().into()));
         let is_guest = operation.meta("container").is_some();
         let until = context.now.monotonic + timeout;
-        let connection = self.connections.entry(node).or_default();
-        let (phase, has_crashed) = (Phase::Opening { number, until }, connection.has_crashed);
-        *connection = Connection { phase, is_guest, has_crashed, ..Connection::default() };
+        let has_crashed = self.connections.get(&node).map_or(context.settings.is_restarted, |last| last.has_crashed);
+        let phase = Phase::Opening { number, until };
+        self.connections.insert(node, Connection { phase, is_guest, has_crashed, ..Connection::default() });
         read_maintenance(context);
         self.try_to_connect(number, executor, context);
     }
@@ -152,7 +152,7 @@ impl Remotes {
         };
         connection.phase = Phase::Open;
         connection.known = Known::read(reply);
-        executor.add_remote_starts(node, reply, connection.has_crashed || context.settings.is_restarted);
+        executor.add_remote_starts(node, reply, connection.has_crashed);
         context.send(executor.report_running(node.clone(), context).message());
         context.decide(FencingDecision::ReviewWatchdogs);
         if is_migration {

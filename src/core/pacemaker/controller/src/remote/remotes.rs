@@ -51,7 +51,7 @@ pub(super) struct Connection {
     pub(super) is_fenced: bool,
     /// Whether the node has asked to shut down since this controller connected.
     pub(super) is_leaving: bool,
-    /// Whether the last connection has ended in maintenance mode without that request.
+    /// Whether the last connection has ended in maintenance mode without that request, or perhaps with a crash of the controller.
     pub(super) has_crashed: bool,
     /// The `stonith-watchdog-timeout` in the last check of the node's watchdog, and whether sbd was to guard the node.
     pub(super) last_check: Option<(Option<String>, bool)>,

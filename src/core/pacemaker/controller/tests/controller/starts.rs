@@ -102,24 +102,48 @@ fn a_restart_of_pacemaker_does_not_overlook_the_old_instance() {
     assert_eq!(cluster.read("//lrm_rsc_op[@id='db_last_0']", "rc-code").as_deref(), Some("7"));
 }
 
+/// Ends the connection to the remote node, after that node's request if `is_on_request`.
+fn lose_connection(cluster: &mut Cluster, is_on_request: bool) {
+    if is_on_request {
+        let request = parse("<notify lrmd_ipc_op='shutdown_req' lrmd_ipc_session='0'/>");
+        cluster.with(2, |controller, now| controller.handle_executor_event(Some("far"), &request, now));
+    }
+    cluster.with(2, |controller, now| controller.handle_remote_lost("far", now));
+    cluster.run_until_idle();
+}
+
+fn connect(cluster: &mut Cluster) {
+    cluster.run(&[on_connection("far_start_0", "")]);
+    cluster.with(2, |controller, now| controller.handle_remote_connected("far", Ok(()), now));
+    cluster.run_until_idle();
+}
+
+/// Connects to the remote node, where `db` was started with port 80, and has it probed. Returns the ports that the agent got.
+fn probe_remote_node(cluster: &mut Cluster) -> Vec<String> {
+    cluster.executors.activations.push(start_with_port_80());
+    connect(cluster);
+    probe_with(cluster, on_remote_node("db_monitor_0", &format!("{PROBE} port='8080'")), &[0])
+}
+
 #[test]
 fn a_remote_node_keeps_a_change_pending_after_a_crash_and_not_after_a_restart() {
     for (is_on_request, port) in [(false, "80"), (true, "8080")] {
         let mut cluster = in_maintenance();
-        cluster.executors.activations.push(start_with_port_80());
-        if is_on_request {
-            let request = parse("<notify lrmd_ipc_op='shutdown_req' lrmd_ipc_session='0'/>");
-            cluster.with(2, |controller, now| controller.handle_executor_event(Some("far"), &request, now));
+        lose_connection(&mut cluster, is_on_request);
+        assert_eq!(probe_remote_node(&mut cluster), [port]);
+    }
+}
+
+#[test]
+fn a_crash_of_the_controller_does_not_count_for_a_later_restart_of_its_remote_node() {
+    for (is_restarted_later, port) in [(false, "80"), (true, "8080")] {
+        let mut cluster = in_maintenance();
+        cluster.restart(2);
+        if is_restarted_later {
+            connect(&mut cluster);
+            lose_connection(&mut cluster, true);
         }
-        cluster.with(2, |controller, now| controller.handle_remote_lost("far", now));
-        cluster.run_until_idle();
-
-        cluster.run(&[on_connection("far_start_0", "")]);
-        cluster.with(2, |controller, now| controller.handle_remote_connected("far", Ok(()), now));
-        cluster.run_until_idle();
-
-        let action = on_remote_node("db_monitor_0", &format!("{PROBE} port='8080'"));
-        assert_eq!(probe_with(&mut cluster, action, &[0]), [port]);
+        assert_eq!(probe_remote_node(&mut cluster), [port]);
     }
 }
 
