@@ -5,12 +5,12 @@ use crate::{
     remotes::Comparison,
     table::{SetResult, Source, Value, key, parse_dampening},
 };
-use core_cib_model::values::{format_millis, parse_interval};
+use core_cib_model::values::{format_millis, parse_interval_in};
 use core_messages::{
     attributes::{self, Change, FAIL_COUNT, Failures, LAST_FAILURE, PROTOCOL_ATTRIBUTE, Task, Witnesses},
     election,
 };
-use core_types::{Level, Now};
+use core_types::{Level, Now, Release};
 use core_xml::Document;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -19,7 +19,7 @@ use std::{
 
 /// Returns whether `name` is a `fail-count` or `last-failure` attribute of the resource and operation that `failures`
 /// selects.
-fn matches_failures(failures: &Failures, name: &str) -> bool {
+fn matches_failures(failures: &Failures, name: &str, release: Release) -> bool {
     let Some(rest) = name.strip_prefix(FAIL_COUNT).or_else(|| name.strip_prefix(LAST_FAILURE)) else {
         return false;
     };
@@ -30,7 +30,7 @@ fn matches_failures(failures: &Failures, name: &str) -> bool {
         (None, _) => rest.is_empty(),
         (Some((_, interval)), None) => !interval.is_empty() && interval.bytes().all(|byte| byte.is_ascii_digit()),
         (Some((found, interval)), Some(operation)) => {
-            let millis = failures.interval.as_deref().and_then(parse_interval).unwrap_or(0);
+            let millis = failures.interval.as_deref().and_then(|text| parse_interval_in(text, release)).unwrap_or(0);
             found == operation && interval == millis.to_string()
         }
     }
@@ -144,7 +144,7 @@ impl Attributes {
         let resource = failures.resource.as_deref().unwrap_or_default();
         let prefixes = [FAIL_COUNT, LAST_FAILURE].map(|prefix| format!("{prefix}{resource}"));
         let names = prefixes.iter().flat_map(|prefix| self.table.names(prefix));
-        let names = names.filter(|name| matches_failures(failures, name));
+        let names = names.filter(|name| matches_failures(failures, name, self.release));
         let change = |name: &String| Change {
             task: Some(Task::Update),
             name: Some(name.clone()),

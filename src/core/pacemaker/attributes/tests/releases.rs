@@ -2,7 +2,10 @@
 
 mod group;
 
-use core_messages::{attributes::Change, cib::Operation};
+use core_messages::{
+    attributes::{Change, Failures},
+    cib::Operation,
+};
 use core_xml::{Document, Limits};
 use group::{Group, update};
 
@@ -159,4 +162,18 @@ fn the_next_writer_erases_a_removed_remote_node_if_the_former_one_is_lost() {
     group.kill(writer);
     group.pass_seconds(10);
     assert_eq!(group.names_in_cib("r1"), ["new"]);
+}
+
+#[test]
+fn failures_are_cleared_by_the_interval_that_the_release_reads() {
+    for (release, other) in [("3.0.3", "fail-count-a#monitor_172800000"), ("3.0.4", "fail-count-a#monitor_86400000")] {
+        let mut group = Group::of_releases(&[release]);
+        for name in ["fail-count-a#monitor_86400000", "fail-count-a#monitor_172800000"] {
+            group.request(0, &update(name, "1"));
+        }
+
+        let [resource, operation, interval] = ["a", "monitor", "P2D"].map(|text| Some(text.to_owned()));
+        group.clear(0, &Failures { resource, operation, interval, ..Failures::default() });
+        assert_eq!(group.names_in_cib("n1"), [other], "{release}");
+    }
 }
