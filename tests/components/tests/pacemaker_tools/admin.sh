@@ -106,6 +106,7 @@ crm_diff -o /run/old -n $CIB_file --cib
 cibadmin -5 -x /run/old
 cibadmin -6 -x /run/old
 cibadmin -Qe --xpath //node
+cibadmin -Qen --xpath //node
 END
   for format in text xml; do
     for options in -l -O -o -Y '-r e -Y -N n1' '-r e -g a' '-r e -W' '-r e -q' '-r e -a' '-r e -N n1 --digests' '-r none -W' \

@@ -150,7 +150,7 @@ impl Tool for Arguments {
         self.query |= release.has(Change::CibToolsAreReworked) && line.in_order(Self::COMMANDS).is_empty();
         if release.has(Change::CibToolsAreReworked) {
             // these options are ignored where they have no meaning
-            self.node_path &= self.query && self.xpath.is_some();
+            self.node_path &= self.query && self.xpath.is_some() && !self.no_children;
             self.show_access.take_if(|_| !self.query);
         }
         line.refuse_others()
@@ -364,7 +364,7 @@ impl Arguments {
 
     fn show(&self, answer: Option<Document>, output: &mut Output) {
         match answer {
-            Some(paths) if self.node_path && paths.is_named(paths.root(), "xpath-query") && !output.is_xml() => {
+            Some(paths) if self.node_path && !output.is_xml() => {
                 paths.walk(paths.root()).nodes().filter_map(|path| paths.id(path)).for_each(|path| output.line(path));
             }
             Some(answer) => output.document("output", &answer),
