@@ -82,10 +82,13 @@ impl Starts {
 
         let is_active = matches!(finished.code, ocf::OK | ocf::PROMOTED | ocf::DEGRADED | ocf::DEGRADED_PROMOTED);
         let is_found = is_active && finished.status == ExecStatus::Done;
-        if is_found || probes.is_empty() {
+        // Only the first of three probes has two after it. It is the configured one, so its failure counts.
+        let is_final = is_found || (!probes.is_empty() && finished.code != ocf::NOT_RUNNING);
+
+        if is_final || probes.is_empty() {
             self.next_probes.remove(&subject);
         }
-        (!is_found).then_some(probe)
+        (!is_final).then_some(probe)
     }
 
     /// Drops the start of one resource on a node, or with `None` of all.

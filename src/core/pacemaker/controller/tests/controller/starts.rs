@@ -92,6 +92,13 @@ fn a_restart_of_pacemaker_accepts_a_change_if_the_resource_is_found_with_it() {
 }
 
 #[test]
+fn a_failed_probe_with_the_configured_parameters_is_not_repeated() {
+    let mut cluster = restarted();
+    assert_eq!(probe(&mut cluster, &[1]), ["8080"]);
+    assert!(cluster.has_db_failed());
+}
+
+#[test]
 fn a_restart_of_pacemaker_does_not_overlook_the_old_instance() {
     let mut cluster = restarted();
     assert_eq!(probe(&mut cluster, &[7, 0]), ["8080", "80"]);
