@@ -7,6 +7,7 @@
 #define COROSYNC_CPG_H_DEFINED
 
 #include <netinet/in.h>
+#include <sys/socket.h>
 #include <corosync/corotypes.h>
 
 #ifdef __cplusplus
@@ -315,14 +316,12 @@ cs_error_t cpg_flow_control_state_get(
 	cpg_flow_control_state_t *flow_control_enabled);
 
 /*
- * Allocates a buffer from which the daemon reads messages. It has room for `size` bytes. cpg_zcb_mcast_joined() sends it without
- * a copy through the connection's ring buffer. It must not be changed while it is being sent.
+ * Allocates a buffer for cpg_zcb_mcast_joined(). It has room for `size` bytes. As in Corosync 3.2, it is ordinary memory, so new
+ * programs should use cpg_mcast_joined().
  *
  * CS_ERR_BAD_HANDLE: `handle` is invalid or was finalized.
  * CS_ERR_INVALID_PARAM: `buffer` is null.
- * CS_ERR_NO_MEMORY: there is no memory, or no room in /dev/shm.
- * CS_ERR_TRY_AGAIN: the daemon could not accept the buffer.
- * CS_ERR_LIBRARY: the connection was lost, usually because the daemon has ended.
+ * CS_ERR_NO_MEMORY: there is no memory.
  */
 cs_error_t cpg_zcb_alloc(
 	cpg_handle_t handle,
@@ -334,7 +333,6 @@ cs_error_t cpg_zcb_alloc(
  *
  * CS_ERR_BAD_HANDLE: `handle` is invalid or was finalized.
  * CS_ERR_INVALID_PARAM: `buffer` does not belong to this connection.
- * CS_ERR_LIBRARY: the connection was lost, usually because the daemon has ended.
  */
 cs_error_t cpg_zcb_free(
 	cpg_handle_t handle,
@@ -345,8 +343,8 @@ cs_error_t cpg_zcb_free(
  * cpg_mcast_joined(). The buffer may be reused when the call returns.
  *
  * CS_ERR_BAD_HANDLE: `handle` is invalid or was finalized.
- * CS_ERR_INVALID_PARAM: `msg` is not such a buffer, or it is smaller than `msg_len`.
- * CS_ERR_TOO_BIG: the message is too long to be sent without fragmentation.
+ * CS_ERR_INVALID_PARAM: `msg` is null, or a buffer that is smaller than `msg_len`.
+ * CS_ERR_TOO_BIG: the message is longer than 1 MiB.
  * CS_ERR_NOT_EXIST: this connection is not a member of a group.
  * CS_ERR_TRY_AGAIN: the daemon has no room now; call again later.
  * CS_ERR_LIBRARY: the connection was lost, usually because the daemon has ended.

@@ -280,13 +280,18 @@ impl Cpg {
     }
 
     /// Shares a file of `map_size` bytes with the daemon. The daemon removes the file's name and writes its address for
-    /// the file to its header. Ignores the result in the reply. CS_ERR_NAME_TOO_LONG if the path does not fit.
+    /// the file to its header. CS_ERR_NAME_TOO_LONG if the path does not fit, and CS_ERR_NOT_SUPPORTED from upstream's daemon
+    /// since 3.2. Ignores other results in the reply, which earlier daemons leave undefined.
     pub fn buffer_alloc(&self, path: &[u8], map_size: u64) -> Result<(), CsError> {
         let header = RequestHeader::new(request::ZC_ALLOC, size_of::<ZcAllocRequest>());
         let mut request = ZcAllocRequest { header, map_size, path: [0; ZC_PATH_MAX] };
         let place = request.path.get_mut(..path.len()).filter(|_| path.len() < ZC_PATH_MAX);
         place.ok_or(CsError::NameTooLong)?.copy_from_slice(path);
-        self.connection.try_command(&[request.as_bytes()]).map(drop)
+
+        match self.connection.try_command(&[request.as_bytes()])? {
+            Err(CsError::NotSupported) => Err(CsError::NotSupported),
+            _ => Ok(()),
+        }
     }
 
     /// Makes the daemon unmap the shared file at its address `server_address`. Ignores the result in the reply.

@@ -1,6 +1,5 @@
 //! Connections with their handles, descriptors, contexts and iterations.
 
-use crate::buffers::Buffer;
 use crate::types::{CpgCallbacks, CpgModelData, CpgModelV1};
 use capi_ffi::{HandleState, Handles, Lock, guard};
 use core_corosync_messages::cpg::ipc::FLAG_INITIAL_TOTEM_CONF;
@@ -23,8 +22,8 @@ pub(crate) struct Connection {
     pub(crate) handle_state: HandleState,
     /// Handles of the connection's iterations, which end together with it.
     pub(crate) iterations: Lock<Vec<u64>>,
-    /// The connection's zero-copy buffers, by the address that the caller uses.
-    pub(crate) buffers: Lock<BTreeMap<usize, Buffer>>,
+    /// The sizes of the buffers of `cpg_zcb_alloc`, by their addresses. They outlive the connection, since callers may still use them.
+    pub(crate) buffers: Lock<BTreeMap<usize, usize>>,
 }
 
 /// The iteration of a `cpg_iteration_handle_t`.
