@@ -75,10 +75,10 @@ impl Corosync {
         without_times(self) != without_times(other)
     }
 
-    /// Returns the other nodes whose packets this one cannot decrypt.
-    pub(crate) fn peers_with_other_key(&self) -> Vec<&str> {
+    /// Returns the other nodes with a kind of [`NetworkFault`], such as `key`.
+    pub(crate) fn peers_with_fault(&self, kind: &str) -> Vec<&str> {
         let has_fault =
-            |peer: &&Peer| self.faults.iter().any(|own| own.kind == "key" && own.node.parse() == Ok(peer.id));
+            |peer: &&Peer| self.faults.iter().any(|own| own.kind == kind && own.node.parse() == Ok(peer.id));
         self.peers.iter().filter(has_fault).map(|peer| peer.name.as_str()).collect()
     }
 }

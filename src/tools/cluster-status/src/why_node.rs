@@ -63,18 +63,31 @@ impl Explanation {
 }
 
 impl Why {
-    /// Tells that a node cannot join because its key differs, if that is so now.
+    /// Tells that a node cannot join because its key or its use of encryption differs, if that is so now.
     fn tell_wrong_key(&self) -> Option<String> {
+        const DEFAULTS: &str = "Corosync 3.2 encrypts by default, and earlier releases do not. Set crypto_cipher and \
+                                crypto_hash on all nodes, and restart Corosync where they were wrong.";
+
         let (name, corosync) = (&self.resource, self.corosync.as_ref().filter(|_| self.until.is_none())?);
-        let (local, mut others) = (local_name(Some(corosync)), corosync.peers_with_other_key());
-        others.retain(|peer| name.eq_ignore_ascii_case(&local) || name.eq_ignore_ascii_case(peer));
-        (!others.is_empty()).then(|| {
+        let local = local_name(Some(corosync));
+        let peers = |kind| {
+            let mut others = corosync.peers_with_fault(kind);
+            others.retain(|peer| name.eq_ignore_ascii_case(&local) || name.eq_ignore_ascii_case(peer));
+            (!others.is_empty()).then(|| enumerate(&others))
+        };
+
+        let reason = if let Some(others) = peers("encrypted") {
+            format!("encryption is on at {others}, but off at {local}. {DEFAULTS}")
+        } else if let Some(others) = peers("unencrypted") {
+            format!("encryption is on at {local}, but off at {others}. {DEFAULTS}")
+        } else {
             format!(
-                "{name} is cut off because {local} cannot decrypt the packets of {}: their authkey, crypto_cipher or \
+                "{local} cannot decrypt the packets of {}: their authkey, crypto_cipher or \
                  crypto_hash differs. Make /etc/corosync the same, and restart Corosync where it was wrong.",
-                enumerate(&others)
+                peers("key")?
             )
-        })
+        };
+        Some(format!("{name} is cut off because {reason}"))
     }
 
     /// Answers from the journal and the fencer's history, the latest event first. Returns `None` if neither they nor the cluster have
@@ -268,5 +281,15 @@ mod tests {
         let peers = vec![Peer { id: 1, name: "n1".to_owned(), links: Vec::new() }];
         let faults = Vec::from_iter(NetworkFault::read("runtime.faults.key.1", ""));
         assert!(ask("", "", Some(Corosync { peers, faults, ..Corosync::default() })).paragraphs[0].contains("authkey"));
+    }
+
+    #[test]
+    fn encryption_on_one_side_is_named_with_its_side() {
+        for (kind, expected) in [("encrypted", "is on at n1,"), ("unencrypted", "but off at n1.")] {
+            let peers = vec![Peer { id: 1, name: "n1".to_owned(), links: Vec::new() }];
+            let faults = Vec::from_iter(NetworkFault::read(&format!("runtime.faults.{kind}.1"), ""));
+            let told = ask("", "", Some(Corosync { peers, faults, ..Corosync::default() })).paragraphs;
+            assert!(told[0].contains(expected), "{told:?}");
+        }
     }
 }

@@ -15,6 +15,10 @@ use std::collections::BTreeMap;
 /// Interval at which a fault that lasts is logged again.
 const REMINDER_INTERVAL: Nanos = 600_000 * MILLIS;
 
+/// What to do if only one of two nodes encrypts. That happens with equal files, too.
+const ENCRYPTION_ADVICE: &str = "Set crypto_cipher and crypto_hash on both, since their defaults differ between releases, \
+                                 and restart Corosync where they were wrong";
+
 /// A fault that lasts.
 #[derive(Debug)]
 struct Reported {
@@ -88,6 +92,14 @@ fn describe_path(own: NodeId, fault: HiddenFault) -> (String, String) {
                 "Node {own} cannot decrypt the packets of node {node}. \
                  Give both the same authkey, crypto_cipher and crypto_hash, and restart Corosync where they were wrong"
             ),
+        ),
+        HiddenFault::Encrypted { node } => (
+            format!("runtime.faults.encrypted.{node}"),
+            format!("Node {node} encrypts or signs its packets, but node {own} does not. {ENCRYPTION_ADVICE}"),
+        ),
+        HiddenFault::Unencrypted { node } => (
+            format!("runtime.faults.unencrypted.{node}"),
+            format!("Node {own} encrypts or signs its packets, but node {node} does not. {ENCRYPTION_ADVICE}"),
         ),
     }
 }

@@ -3,6 +3,7 @@
 use crate::compression::Compressor;
 use crate::crypto::Keys;
 use crate::link::{Link, SendContext};
+use crate::mismatch::Mismatch;
 use crate::node::{Node, Policy};
 use crate::packet_crypto::PacketCrypto;
 use crate::path;
@@ -69,6 +70,16 @@ pub enum HiddenFault {
     },
     /// No link to a node is up, and the packets from its address cannot be decrypted.
     WrongKey {
+        /// The node.
+        node: NodeId,
+    },
+    /// No link to a node is up. Its packets are encrypted or signed, and this node has no keys.
+    Encrypted {
+        /// The node.
+        node: NodeId,
+    },
+    /// No link to a node is up. Its packets are neither encrypted nor signed, and this node demands that.
+    Unencrypted {
         /// The node.
         node: NodeId,
     },
@@ -380,9 +391,16 @@ impl Knet {
             let lossy = node.links.iter().filter(|(_, link)| link.connected && link.pinger.is_lossy(now));
             faults.extend(lossy.map(|(&link, _)| HiddenFault::Lossy { node: id, link }));
 
-            let mut failures = node.links.values().filter_map(|link| link.undecrypted_at);
-            if !node.has_usable_link() && failures.any(|at| now.saturating_sub(at) <= time_to_come_up) {
-                faults.push(HiddenFault::WrongKey { node: id });
+            let latest = node.links.values().filter_map(|link| link.mismatch).max_by_key(|(at, _)| *at);
+            if let Some((at, mismatch)) = latest
+                && !node.has_usable_link()
+                && now.saturating_sub(at) <= time_to_come_up
+            {
+                faults.push(match mismatch {
+                    Mismatch::OtherKeys => HiddenFault::WrongKey { node: id },
+                    Mismatch::PeerIsSealed => HiddenFault::Encrypted { node: id },
+                    Mismatch::PeerIsClear => HiddenFault::Unencrypted { node: id },
+                });
             }
         }
         faults

@@ -13,6 +13,7 @@ pub mod compression;
 pub mod crypto;
 mod knet;
 mod link;
+mod mismatch;
 mod node;
 mod outbox;
 mod packet_crypto;

@@ -1,5 +1,6 @@
 //! A link to a node: monitors it with pings, measures its latency and searches for its MTU (`threads_heartbeat.c`).
 
+use crate::mismatch::Mismatch;
 use crate::packet_crypto::PacketCrypto;
 use crate::path::{self, Path, SearchParams, SearchStep};
 use crate::pinger::{Pinger, Pings};
@@ -79,8 +80,8 @@ pub(crate) struct Link {
     pub(crate) is_peer_upstream: bool,
     /// Whether that holds for any link to any node; see [`crate::Knet::apply_link_changes`].
     pub(crate) is_mixed: bool,
-    /// When a packet from its address last failed to decrypt.
-    pub(crate) undecrypted_at: Option<Nanos>,
+    /// When a packet from its address last showed that the peer's encryption differs, and how.
+    pub(crate) mismatch: Option<(Nanos, Mismatch)>,
     pub(crate) stats: LinkStatistics,
 }
 
@@ -102,7 +103,7 @@ impl Link {
             path: Path::default(),
             is_peer_upstream: false,
             is_mixed: false,
-            undecrypted_at: None,
+            mismatch: None,
             stats: LinkStatistics { latency_min: u32::MAX, ..Default::default() },
         }
     }

@@ -60,6 +60,11 @@ impl PacketCrypto {
         self.keys.get(usize::from(number).checked_sub(1)?)?.as_ref()
     }
 
+    /// Returns whether any set of keys is loaded.
+    pub(crate) fn has_keys(&self) -> bool {
+        self.keys.iter().any(Option::is_some)
+    }
+
     /// Returns what the keys for sending add to a packet.
     pub(crate) fn overhead(&self) -> Overhead {
         self.keys(self.active).map_or(Overhead::default(), Keys::overhead)
@@ -86,7 +91,7 @@ impl PacketCrypto {
         plain: &'a mut Vec<u8>,
         shell: &mut dyn Shell,
     ) -> Option<&'a [u8]> {
-        if self.keys.iter().all(Option::is_none) {
+        if !self.has_keys() {
             return self.accepts_clear.then_some(packet);
         }
         let start = shell.clock();

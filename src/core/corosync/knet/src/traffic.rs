@@ -4,6 +4,7 @@ use crate::FRAME_MAX;
 use crate::compression::{self, Model};
 use crate::knet::Knet;
 use crate::link::{Link, SECOND, SendContext};
+use crate::mismatch::Mismatch;
 use crate::node::Node;
 use crate::packet_crypto::record_duration;
 use crate::shell::Shell;
@@ -145,6 +146,12 @@ impl Knet {
         frame: &mut Vec<u8>,
         shell: &mut dyn Shell,
     ) -> bool {
+        if !self.crypto.has_keys()
+            && let Some(mismatch) = Mismatch::of_clear(packet)
+        {
+            self.record_mismatch(from, mismatch, now);
+        }
+
         let mut plain = std::mem::take(&mut self.buffers.plain);
         let is_complete = match self.crypto.open(packet, &mut plain, shell) {
             Some(packet) => match wire::read(packet) {
@@ -170,10 +177,7 @@ impl Knet {
                 None => false,
             },
             None => {
-                let links = self.nodes.values_mut().flat_map(|node| node.links.values_mut());
-                for link in links.filter(|link| !link.connected && link.endpoints.remote == from) {
-                    link.undecrypted_at = Some(now);
-                }
+                self.record_mismatch(from, Mismatch::of_unopened(packet), now);
 
                 let line = format_args!("Unable to decrypt packet from {from} (size {})!", packet.len());
                 self.log_packet_error(now, "rx", line, shell);
@@ -182,6 +186,13 @@ impl Knet {
         };
         self.buffers.plain = plain;
         is_complete
+    }
+
+    /// Notes for the links to an address that are down how the encryption there differs.
+    fn record_mismatch(&mut self, from: SocketAddr, mismatch: Mismatch, now: Nanos) {
+        for link in self.links_mut().filter(|link| !link.connected && link.endpoints.remote == from) {
+            link.mismatch = Some((now, mismatch));
+        }
     }
 
     /// Accepts a frame or a fragment from a link's address. Drops it if the node is unreachable, since a path that is

@@ -84,6 +84,25 @@ fn a_node_with_another_key_is_a_fault_until_the_keys_agree() {
 }
 
 #[test]
+fn both_nodes_tell_if_only_one_of_them_has_keys() {
+    for cipher in ["none", "aes128", "aes256"] {
+        for hash in ["md5", "sha1", "sha256", "sha384", "sha512"] {
+            let mut network = SimulatedNetwork::new(2, 1, Policy::Passive);
+            network.with_node(1, |knet, shell| {
+                knet.allow_clear(false, shell);
+                knet.set_keys(1, Some(Keys::new(cipher, hash, &KEY).unwrap())).unwrap();
+                knet.use_keys(1, shell).unwrap();
+            });
+            network.run(10_000 * MILLIS);
+
+            let faults = [0, 1].map(|node| network.with_node(node, |knet, shell| knet.hidden_faults(shell.clock())));
+            assert_eq!(faults[0], [HiddenFault::Encrypted { node: NodeId(2) }], "{cipher} {hash}");
+            assert_eq!(faults[1], [HiddenFault::Unencrypted { node: NodeId(1) }], "{cipher} {hash}");
+        }
+    }
+}
+
+#[test]
 fn a_link_that_is_cut_in_one_direction_is_down_for_both_nodes() {
     let mut network = SimulatedNetwork::new(2, 2, Policy::Passive);
     network.with_node(0, |knet, shell| knet.set_priority(NodeId(2), 0, 9, shell).unwrap());
