@@ -291,6 +291,82 @@ cs_error_t votequorum_qdevice_master_wins(
 	const char *name,
 	unsigned int allow);
 
+/* The rest came with Corosync 3.2. */
+#ifndef SYSTOLE_ONLY_3_1
+
+/* A flag of struct votequorum_info, and the maximum length of extra information in bytes. */
+#define VOTEQUORUM_INFO_QDEVICE_HAS_EXTRA_INFO 1024
+#define VOTEQUORUM_QDEVICE_EXTRA_NODEINFO_MAXSIZE 4096
+
+/* Reports a node's extra information, which is valid until the callback returns. `ei_size` is 0 if it was removed. */
+typedef void (*votequorum_qdevice_extra_info_fn_t)(
+	votequorum_handle_t handle,
+	uint64_t context,
+	uint32_t nodeid,
+	uint32_t ei_size,
+	void *extra_info);
+
+typedef enum {
+	VOTEQUORUM_MODEL_V1 = 1,
+} votequorum_model_t;
+
+typedef struct {
+	votequorum_model_t model;
+	votequorum_quorum_notification_fn_t votequorum_quorum_notify_fn;
+	votequorum_expectedvotes_notification_fn_t votequorum_expectedvotes_notify_fn;
+	votequorum_nodelist_notification_fn_t votequorum_nodelist_notify_fn;
+	votequorum_qdevice_extra_info_fn_t votequorum_qdevice_extra_info_fn;
+} votequorum_model_v1_data_t;
+
+/*
+ * Connects to the daemon, with a callback for extra information. Otherwise it works like votequorum_initialize(). `model` is
+ * copied; null stands for no callbacks. Extra information is reported at the start of tracking, after each change, and in each new
+ * ring.
+ *
+ * CS_ERR_LIBRARY: the daemon does not respond.
+ * CS_ERR_TRY_AGAIN: the daemon is not ready yet; call again later.
+ * CS_ERR_ACCESS: this user may not connect; see uidgid in corosync.conf(5).
+ * CS_ERR_INVALID_PARAM: `handle` is null.
+ */
+cs_error_t votequorum_model_initialize(
+	votequorum_handle_t *handle,
+	const votequorum_model_v1_data_t *model);
+
+/*
+ * Returns the extra information of a node's quorum device. `extra_info` must have room for
+ * VOTEQUORUM_QDEVICE_EXTRA_NODEINFO_MAXSIZE bytes. `ei_size` gets the length, or 0 if there is none. `nodeid` 0 does not stand for
+ * the local node here.
+ *
+ * CS_ERR_INVALID_PARAM: a pointer is null, or the daemon is upstream's before 3.2.
+ * CS_ERR_NOT_EXIST: the node does not exist.
+ * CS_ERR_ACCESS: the configuration does not allow a device.
+ * CS_ERR_BAD_HANDLE: `handle` is invalid or was finalized.
+ * CS_ERR_LIBRARY: the connection was lost, usually because the daemon has ended.
+ */
+cs_error_t votequorum_get_qdevice_extra_info(
+	votequorum_handle_t handle,
+	unsigned int nodeid,
+	uint32_t *ei_size,
+	void *extra_info);
+
+/*
+ * Publishes extra information for this node's quorum device. All members get the `ei_size` bytes at `extra_info`; they have no
+ * effect on votes. A null pointer, a length of 0, and votequorum_qdevice_unregister() remove the information. Members that run
+ * upstream's daemon before 3.2 discard it with a warning.
+ *
+ * CS_ERR_INVALID_PARAM: `ei_size` is above VOTEQUORUM_QDEVICE_EXTRA_NODEINFO_MAXSIZE, or the daemon is upstream's before 3.2.
+ * CS_ERR_NOT_EXIST: no device is registered.
+ * CS_ERR_ACCESS: the configuration does not allow a device.
+ * CS_ERR_BAD_HANDLE: `handle` is invalid or was finalized.
+ * CS_ERR_LIBRARY: the connection was lost, usually because the daemon has ended.
+ */
+cs_error_t votequorum_set_qdevice_extra_info(
+	votequorum_handle_t handle,
+	uint32_t ei_size,
+	const void *extra_info);
+
+#endif
+
 #ifdef __cplusplus
 }
 #endif

@@ -21,7 +21,7 @@ pub const LIBRARIES: [(&str, &str); 7] = [
     ("cfg", "7.3.0"),
     ("cmap", "4.1.0"),
     ("quorum", "5.1.0"),
-    ("votequorum", "8.0.0"),
+    ("votequorum", "8.1.0"),
     ("sam", "4.4.0"),
     ("corosync_common", "4.0.0"),
 ];

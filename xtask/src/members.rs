@@ -7,7 +7,7 @@ use crate::{
     run,
     stage::Stage,
 };
-use core_types::paths::PACEMAKER_FEATURES;
+use core_types::paths::{COROSYNC_RECORD, PACEMAKER_FEATURES};
 use std::{
     env,
     path::{Path, PathBuf},
@@ -42,16 +42,20 @@ fn system(member: Member) -> Result<Option<System>> {
     if member.is_debian_13 { debian_13::system().map(Some) } else { OTHER.clone().transpose() }
 }
 
-/// Returns the system in a folder, after recording its release of pacemaker there.
+/// Returns the system in a folder, after recording its releases there.
 fn adopt(root: PathBuf) -> Result<System> {
-    record_release(&root).map_err(|reason| format!("STACK_ROOT must name a system with pacemaker: {reason}"))?;
+    record_release(&root)
+        .map_err(|reason| format!("STACK_ROOT must name a system with pacemaker and corosync: {reason}"))?;
     Ok(System { root, shared: layout::target()? })
 }
 
-/// Records a system's release of pacemaker, as Systole's packages do.
+/// Records a system's releases of pacemaker and corosync, as Systole's packages do.
 pub(crate) fn record_release(root: &Path) -> Result<()> {
     let features = run::output(Command::new("chroot").arg(root).args(["/usr/sbin/pacemakerd", "--features"]))?;
-    install_item(&Item::new(Layout::below(root).with_destdir(PACEMAKER_FEATURES), Content::Text(features), 0o644))
+    install_item(&Item::new(Layout::below(root).with_destdir(PACEMAKER_FEATURES), Content::Text(features), 0o644))?;
+
+    let banner = run::output(Command::new("chroot").arg(root).args(["/usr/sbin/corosync", "-v"]))?;
+    install_item(&Item::new(Layout::below(root).with_destdir(COROSYNC_RECORD), Content::Text(banner), 0o644))
 }
 
 /// Returns the staged tools, each with the path of Debian's. `crm_simulate` is left out, so that another scheduler judges results.

@@ -5,6 +5,8 @@ use xtask::{Result, layout};
 
 /// The reference's headers.
 const REFERENCE: &str = "/usr/include";
+/// Hides what Corosync 3.2 has added.
+const WITHOUT_LATER: &str = "-DSYSTOLE_ONLY_3_1";
 
 /// Returns the number of headers, and the first difference of each header that differs from the reference's.
 /// Counts Systole's header as different if it can't be parsed. Fails if the reference's can't be parsed.
@@ -14,7 +16,8 @@ pub fn find_differences() -> Result<(usize, Vec<String>)> {
     for header in layout::list_files(&systole.join("corosync"))? {
         let name = header.strip_prefix(&systole).unwrap_or(&header);
         let declarations = |include: &Path| {
-            read_declarations(&include.join(name), &include.join("corosync"), &[format!("-I{}", include.display())])
+            let flags = [format!("-I{}", include.display()), WITHOUT_LATER.to_owned()];
+            read_declarations(&include.join(name), &include.join("corosync"), &flags)
         };
         let expected = declarations(Path::new(REFERENCE))?;
         if expected.is_empty() {

@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 
 /// Words in the parser's sources that are not keys of the configuration: values, sections, parts of messages, and keys that the
 /// daemon creates.
-const NOT_KEYS: &str = "aes128 aes192 aes256 auto compression crypto hires ipv4 ipv6 logging md5 native no none off on \
-    sha1 sha256 sha384 sha512 shm socket system totem trace uidgid yes nodelist quorum resources interface \
+const NOT_KEYS: &str = "auto compression crypto hires ipv4 ipv6 logging native no none off on \
+    shm socket system totem trace uidgid yes nodelist quorum resources interface \
     logger_subsys logging_daemon node process local_node_pos heuristics net";
 /// Entries that only the page has: sections, keys that the monitor reads from the map, and nozzle's keys, which nothing reads.
 const PAGE_ONLY: [&str; 10] =

@@ -59,10 +59,11 @@ fn without_counters(outcome: Outcome) -> Outcome {
 }
 
 /// Replaces the value in one of cmapctl's lines with `N` if it is a counter, and pid and address in its key. `None` if
-/// the line is not `key (type) = value`, or has a link's port, which corosync publishes only since 3.1.10.
+/// the line is not `key (type) = value`, or has a key that corosync publishes only since 3.1.10 (a link's port) or 3.2.
 fn without_counter(line: &str) -> Option<String> {
     let (key, rest) = line.split_once(" (")?;
-    if key.starts_with("runtime.config.") && key.ends_with(".mcastport") {
+    let is_port = key.starts_with("runtime.config.") && key.ends_with(".mcastport");
+    if is_port || key.starts_with("runtime.services.votequorum.4.") {
         return None;
     }
     let (kind, value) = rest.split_once(") = ")?;

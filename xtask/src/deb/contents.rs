@@ -17,7 +17,7 @@ pub(super) struct Family {
     before: &'static str,
 }
 
-const COROSYNC: Family = Family { name: "corosync", from: COROSYNC_VERSION, before: "3.2~" };
+const COROSYNC: Family = Family { name: "corosync", from: COROSYNC_VERSION, before: "3.3~" };
 const PACEMAKER: Family = Family { name: "pacemaker", from: "2.1.5", before: "3.1~" };
 /// The tools of later releases need other symbols from libraries with the same names.
 const PACEMAKER_LIBRARIES: Family = Family { name: "libcrmcommon34", before: "2.1.6~", ..PACEMAKER };
@@ -144,6 +144,11 @@ impl Package {
     /// Returns whether the package's program needs to know which release of pacemaker it replaces.
     pub(super) fn needs_release(&self) -> bool {
         matches!(self.part, Part::Program(_)) && self.family.name.starts_with(PACEMAKER.name)
+    }
+
+    /// Returns whether the package has Corosync's daemon, which must know the release of Debian's.
+    pub(super) fn needs_corosync_release(&self) -> bool {
+        matches!(self.part, Part::Program("corosync"))
     }
 
     /// Returns the package's paragraph in `debian/control`.

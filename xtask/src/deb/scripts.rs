@@ -8,7 +8,7 @@ use crate::{
     layout::{self, Layout, VIEWER},
     pages::ProgramPage,
 };
-use core_types::paths::{JOURNAL, PACEMAKER_FEATURES, STATE};
+use core_types::paths::{COROSYNC_KEEP_UNENCRYPTED, COROSYNC_RECORD, JOURNAL, PACEMAKER_FEATURES, STATE};
 use std::{collections::BTreeMap, path::Path};
 
 /// Keeps needrestart from restarting the cluster's daemons as soon as a package is installed.
@@ -85,6 +85,7 @@ impl Scripts {
     pub(super) fn into_items(self, package: &str, tree: &Path) -> impl Iterator<Item = Item> {
         self.0.into_iter().map(move |(name, text)| {
             let text = text.replace("@PACKAGE@", package).replace("@FEATURES@", PACEMAKER_FEATURES);
+            let text = text.replace("@RECORD@", COROSYNC_RECORD).replace("@UNENCRYPTED@", COROSYNC_KEEP_UNENCRYPTED);
             Item::new(tree.join("DEBIAN").join(name), Content::Text(text), 0o755)
         })
     }
@@ -136,6 +137,10 @@ pub(super) fn items(package: &Package, tree: &Path) -> Result<Vec<Item>> {
     if package.needs_release() {
         items.push(text("DEBIAN/triggers", "interest-noawait /usr/lib/pacemaker\n"));
         scripts.add("postinst", include_str!("recording"));
+    }
+    if package.needs_corosync_release() {
+        items.push(text("DEBIAN/triggers", "interest-noawait /etc/corosync\n"));
+        scripts.add("postinst", include_str!("recording-corosync"));
     }
     scripts.add("postinst", include_str!("linking"));
     scripts.add("prerm", include_str!("unlinking"));

@@ -1,5 +1,6 @@
 //! Installs the built files where Debian's packages have them, and removes exactly these files.
 
+mod corosync_release;
 pub(crate) mod families;
 pub mod libraries;
 pub(crate) mod sbd_units;
@@ -76,6 +77,7 @@ pub fn install(layout: &Layout) -> Result<()> {
 
         // this comes first, because the installation may replace the program
         record_features(Path::new(PACEMAKERD), Path::new(PACEMAKER_FEATURES));
+        corosync_release::record(Path::new(&layout.program("corosync")));
     }
     let count = install_from(layout, &built)?;
     update_loader_cache(layout)?;

@@ -15,7 +15,7 @@
 use crate::cpg::{self, ATOMIC_MAX, Address, GroupName};
 use crate::quorum::{self, Membership};
 use crate::retry::RETRY_DELAY;
-use crate::{CsError, EventSource};
+use crate::{CsError, EventSource, votequorum};
 use std::io;
 use std::panic::resume_unwind;
 use std::sync::Arc;
@@ -32,6 +32,8 @@ const LOSS_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 pub type Cpg = Client<cpg::Cpg>;
 /// An async client of the quorum service.
 pub type Quorum = Client<quorum::Quorum>;
+/// An async client of the votequorum service.
+pub type Votequorum = Client<votequorum::Votequorum>;
 
 /// An async driver for the blocking client `S`. Tasks may share it, so that one makes requests while another waits for events.
 pub struct Client<S> {
@@ -176,6 +178,28 @@ impl Quorum {
                 return Ok(membership);
             }
         }
+    }
+}
+
+impl Votequorum {
+    /// Connects to the local daemon.
+    pub async fn connect() -> Result<Self, CsError> {
+        Self::connect_with(votequorum::Votequorum::connect).await
+    }
+
+    /// Requests all kinds of events, for the current state and for each change.
+    pub async fn track(&self) -> Result<(), CsError> {
+        self.call(votequorum::Votequorum::track).await
+    }
+
+    /// Publishes the registered device's extra information, as [`votequorum::Votequorum::set_qdevice_extra_info`] does.
+    pub async fn set_qdevice_extra_info(&self, info: impl AsRef<[u8]> + Send + 'static) -> Result<(), CsError> {
+        self.call(move |votes| votes.set_qdevice_extra_info(info.as_ref())).await
+    }
+
+    /// Returns the extra information of a node's device, as [`votequorum::Votequorum::qdevice_extra_info`] does.
+    pub async fn qdevice_extra_info(&self, nodeid: u32) -> Result<Vec<u8>, CsError> {
+        self.call(move |votes| votes.qdevice_extra_info(nodeid)).await
     }
 }
 

@@ -1,6 +1,6 @@
 //! A client of the votequorum service, which counts the votes of nodes and of the quorum device.
 //!
-//! Counterpart: `lib/votequorum.c` (3.1.7). A program that only asks whether there is quorum uses [`crate::quorum`].
+//! Counterpart: `lib/votequorum.c` (3.2.0). A program that only asks whether there is quorum uses [`crate::quorum`].
 //!
 //! ```no_run
 //! use corosync_client::EventSource;
@@ -20,6 +20,7 @@
 use crate::connection::{decode, id_of, split, split_list};
 use crate::{Connection, EventSource};
 use core_corosync_messages::votequorum as wire;
+use core_corosync_messages::votequorum::extra_info::{self, ExtraInfoEvent};
 use core_corosync_messages::votequorum::ipc::{
     ExpectedVotesEvent, MasterWinsRequest, NameRequest, NodelistEvent, NumberRequest, PollRequest, QuorumEvent,
     SetVotesRequest, TrackRequest, UpdateRequest, request, response,
@@ -28,8 +29,9 @@ use core_types::mar::RequestHeader;
 use core_types::{CsError, RingId};
 use zerocopy::IntoBytes;
 
+pub use core_corosync_messages::votequorum::extra_info::TRACK_EXTRA_INFO;
 pub use core_corosync_messages::votequorum::ipc::{InfoReply, ListedNode, info, track};
-pub use core_corosync_messages::votequorum::{NameField, QDEVICE_SYNC_TIMEOUT};
+pub use core_corosync_messages::votequorum::{EXTRA_INFO_MAX, NameField, QDEVICE_SYNC_TIMEOUT};
 
 /// An event from the daemon. `context` is the value that the client passed to [`Votequorum::track_start`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -58,6 +60,16 @@ pub enum Event {
         context: u64,
         /// The votes.
         votes: u32,
+    },
+    /// The extra information of a node's quorum device. Before Corosync 3.2, this event needs Systole's daemon and
+    /// [`TRACK_EXTRA_INFO`].
+    ExtraInfo {
+        /// The client's value.
+        context: u64,
+        /// The node.
+        nodeid: u32,
+        /// The information, which is empty if it was removed.
+        info: Vec<u8>,
     },
 }
 
@@ -107,6 +119,11 @@ impl Votequorum {
         self.connection.command(TrackRequest::new(context, flags).as_bytes())
     }
 
+    /// Requests all kinds of events, for the current state and for each change. Their context is 0.
+    pub fn track(&self) -> Result<(), CsError> {
+        self.track_start(0, track::CHANGES | TRACK_EXTRA_INFO)
+    }
+
     /// Stops all events.
     pub fn track_stop(&self) -> Result<(), CsError> {
         self.connection.command(RequestHeader::new(request::TRACK_STOP as i32, size_of::<RequestHeader>()).as_bytes())
@@ -135,6 +152,24 @@ impl Votequorum {
     /// Sets whether the partition that has the device's vote is quorate regardless of its other votes.
     pub fn qdevice_master_wins(&self, name: NameField, allow: u32) -> Result<(), CsError> {
         self.connection.command(MasterWinsRequest::new(name, allow).as_bytes())
+    }
+
+    /// Publishes up to [`EXTRA_INFO_MAX`] bytes for the registered device on all nodes. Empty information removes it.
+    /// `CS_ERR_NOT_EXIST` without a device. `CS_ERR_INVALID_PARAM` if it is too long, or from upstream's daemon before 3.2.
+    pub fn set_qdevice_extra_info(&self, info: &[u8]) -> Result<(), CsError> {
+        if info.len() > EXTRA_INFO_MAX {
+            return Err(CsError::InvalidParam);
+        }
+        self.connection.command(&extra_info::encode_request(info))
+    }
+
+    /// Returns the extra information of a node's device, which is empty if it has none. `nodeid` must be the node's own id, not 0.
+    /// `CS_ERR_NOT_EXIST` for an unknown node. `CS_ERR_INVALID_PARAM` from upstream's daemon before 3.2.
+    pub fn qdevice_extra_info(&self, nodeid: u32) -> Result<Vec<u8>, CsError> {
+        let question = NumberRequest::new(request::GET_EXTRA_INFO as i32, nodeid);
+        let mut room = [0; extra_info::REPLY_MAX];
+        let reply = self.connection.request_into(question.as_bytes(), &mut room)?;
+        extra_info::decode_reply(reply).map(<[u8]>::to_vec).ok_or(CsError::Library)
     }
 }
 
@@ -167,6 +202,11 @@ fn decode_event(id: i32, message: &[u8]) -> Result<Event, CsError> {
         response::EXPECTED_VOTES => {
             let head = decode::<ExpectedVotesEvent>(message)?;
             Ok(Event::ExpectedVotes { context: head.context, votes: head.expected_votes })
+        }
+        response::EXTRA_INFO => {
+            let (head, rest) = split::<ExtraInfoEvent>(message)?;
+            let info = extra_info::take(rest, head.length).ok_or(CsError::Library)?.to_vec();
+            Ok(Event::ExtraInfo { context: head.context, nodeid: head.nodeid, info })
         }
         _ => Err(CsError::Library),
     }

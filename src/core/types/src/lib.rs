@@ -21,9 +21,10 @@ pub use ids::{ConnId, NodeId, RingId, ServiceId};
 pub use level::{Level, LogLine};
 pub use now::Now;
 pub use number::{leading_digits, leading_integer};
+pub use release::corosync::{CorosyncChange, CorosyncRelease, DefaultEncryption, UnknownCorosync};
 pub use release::{Change, Release, UnknownRelease, Version};
 
-/// The version of corosync that Systole replaces.
+/// The oldest version of corosync that Systole replaces.
 pub const COROSYNC_VERSION: &str = "3.1.7";
 
 /// The environment variable with which a shell asks a program to complete a command line. Its value is the shell's name.

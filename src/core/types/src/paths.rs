@@ -44,6 +44,12 @@ pub const SECRETS: &str = "/var/lib/pacemaker/lrm/secrets";
 
 /// The output of the distribution's `pacemakerd --features`, which names the release that Systole behaves as.
 pub const PACEMAKER_FEATURES: &str = "/var/lib/systole/pacemaker-features";
+/// The output of the distribution's `corosync -v`, which names the release of Corosync that Systole behaves as.
+pub const COROSYNC_RECORD: &str = "/var/lib/systole/corosync-version";
+/// An empty file on a node where an earlier Systole has run unencrypted by default, although the distribution's Corosync does not.
+pub const COROSYNC_KEEP_UNENCRYPTED: &str = "/var/lib/systole/corosync-keep-unencrypted";
+/// The files with the environment of Corosync's unit.
+pub const COROSYNC_SETTINGS: [&str; 2] = ["/etc/default/corosync", "/etc/sysconfig/corosync"];
 
 /// Folder of the journal of `cluster-status`.
 pub const JOURNAL: &str = "/var/lib/cluster-status";

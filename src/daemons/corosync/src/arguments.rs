@@ -1,8 +1,9 @@
 //! The command line.
 
-use crate::startup::FEATURES;
+use crate::startup::features;
 use clap::{ArgAction, Parser};
-use core_types::{COROSYNC_VERSION, paths};
+use core_corosync_config::{CIPHERS, HASHES};
+use core_types::{CorosyncChange, paths};
 use std::{ffi::OsString, path::PathBuf};
 
 /// Keeps the membership and the quorum of a cluster, and delivers its messages in one order
@@ -35,10 +36,19 @@ pub(crate) struct Arguments {
 /// Returns what `-v` prints.
 pub(crate) fn version() -> String {
     let (crypto, compression) = (sys_knet::crypto_models().join(" "), sys_knet::compression_models().join(" "));
+    let release = sys_corosync_config::nearest_release();
+    let lists = if release.has(CorosyncChange::CryptoIsListed) {
+        format!("Available crypto ciphers: {}\nAvailable crypto hashes: {}\n", CIPHERS.join(" "), HASHES.join(" "))
+    } else {
+        String::new()
+    };
+
     format!(
-        "Corosync Cluster Engine, version '{COROSYNC_VERSION}' (Systole {})\n\nBuilt-in features: {FEATURES}\n\
-         Available crypto models: {crypto}\nAvailable compression models: {compression}\n",
-        env!("CARGO_PKG_VERSION")
+        "Corosync Cluster Engine, version '{}' (Systole {})\n\nBuilt-in features: {}\n\
+         Available crypto models: {crypto}\n{lists}Available compression models: {compression}\n",
+        release.version(),
+        env!("CARGO_PKG_VERSION"),
+        features(release)
     )
 }
 

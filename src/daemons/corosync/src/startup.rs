@@ -12,18 +12,20 @@ use crate::stats::DaemonIo;
 use crate::totem_config::totem_config;
 use crate::{blackbox, clock, exit};
 use core_corosync_config::map::Map;
-use core_corosync_config::{CgroupMove, Priority, ProcessOptions, Sources, TotemConfig};
+use core_corosync_config::{CgroupMove, Priority, ProcessOptions, TotemConfig};
 use core_corosync_engine::Engine;
 use core_corosync_engine::service::Service;
 use core_totem::Totem;
-use core_types::{COROSYNC_VERSION, Level, paths};
+use core_types::{CorosyncRelease, Level, paths};
 use std::path::{Path, PathBuf};
 use sys_corosync_config::{Machine, read_totem};
 use sys_os::{LockError, LockFile};
 use sys_qb::TransportType;
 
-/// The features of this build, as the reference names them.
-pub(crate) const FEATURES: &str = "monitoring watchdog systemd";
+/// Returns the features of this build, as the reference names them.
+pub(crate) fn features(release: CorosyncRelease) -> String {
+    [&["monitoring", "watchdog", "systemd"][..], release.features()].concat().join(" ")
+}
 
 /// The exit code of a failed start. The reason was logged or printed already.
 pub(crate) struct Failed(pub(crate) i32);
@@ -55,10 +57,11 @@ pub(crate) struct Ready {
 /// Reads and checks the configuration, opens the log and changes to the state directory. With `test` (`-t`), logs no
 /// lines about starting.
 pub(crate) fn configure(file: &Path, test: bool) -> Result<Configured, Failed> {
-    let machine = Machine { file: file.to_owned() };
+    let release = sys_corosync_config::find_release().map_err(|reason| refuse_before_log(&reason))?;
+    let machine = Machine { file: file.to_owned(), release };
     let mut map = Map::new();
     core_corosync_config::set_read_only_keys(&mut map);
-    let sources = parse(&machine, &mut map)?;
+    let sources = sys_corosync_config::parse(&machine, &mut map).map_err(|reason| refuse_before_log(&reason))?;
     let mut logger = Logger::new();
     if let Err(error) = logger.configure(&map) {
         // One of them may be the cause.
@@ -71,8 +74,8 @@ pub(crate) fn configure(file: &Path, test: bool) -> Result<Configured, Failed> {
         return Err(Failed(exit::LOG_CONFIG));
     }
     if !test {
-        logger.log("MAIN", Level::Notice, format_args!("Corosync Cluster Engine {COROSYNC_VERSION} starting up"));
-        logger.log("MAIN", Level::Info, format_args!("Corosync built-in features: {FEATURES}"));
+        logger.log("MAIN", Level::Notice, format_args!("Corosync Cluster Engine {} starting up", release.version()));
+        logger.log("MAIN", Level::Info, format_args!("Corosync built-in features: {}", features(release)));
     }
     for slip in &sources.slips {
         logger.log("MAIN", Level::Warning, format_args!("{slip}"));
@@ -112,14 +115,11 @@ fn choose_state_dir(map: &Map, logger: &mut Logger) -> PathBuf {
     paths::COROSYNC_STATE.into()
 }
 
-/// Reads the configuration files into `map`. Returns where each key came from. Writes an error to standard error and
-/// syslog, as the log is not configured yet.
-fn parse(machine: &Machine, map: &mut Map) -> Result<Sources, Failed> {
-    sys_corosync_config::parse(machine, map).map_err(|reason| {
-        sys_os::print_error(format_args!("{reason}\n"));
-        sys_os::Syslog::open(c"corosync", 0).write(Level::Error as u8, &reason);
-        Failed(exit::CONFIG)
-    })
+/// Writes an error in the configuration to standard error and syslog, as the log is not configured yet.
+fn refuse_before_log(reason: &str) -> Failed {
+    sys_os::print_error(format_args!("{reason}\n"));
+    sys_os::Syslog::open(c"corosync", 0).write(Level::Error as u8, reason);
+    Failed(exit::CONFIG)
 }
 
 impl Configured {
@@ -219,7 +219,7 @@ impl Configured {
             Failed(exit::FATAL)
         })?;
         let map = std::mem::take(&mut self.map);
-        let services = services(&map, files);
+        let services = services(&map, files, self.machine.release);
         let totem = Totem::new(totem_config(&self.totem, ring_ids.last(), clock::wall()), clock::monotonic());
         Ok((Engine::new(nodeid, map, totem), network, services, ring_ids))
     }
@@ -233,7 +233,7 @@ pub(crate) fn log_links(logger: &mut Logger, lines: &[(Level, String)]) {
 }
 
 /// Returns the configured services in their start order.
-fn services(map: &Map, files: &StateFiles) -> Vec<Box<dyn Service>> {
+fn services(map: &Map, files: &StateFiles, release: CorosyncRelease) -> Vec<Box<dyn Service>> {
     let mut services: Vec<Box<dyn Service>> = vec![
         Box::new(core_corosync_engine::cmap::Cmap::new()),
         Box::new(core_corosync_engine::cfg::Cfg::new()),
@@ -244,7 +244,7 @@ fn services(map: &Map, files: &StateFiles) -> Vec<Box<dyn Service>> {
         Box::new(core_corosync_engine::quorum::Quorum::new()),
     ];
     if map.text("quorum.provider") == Some("corosync_votequorum") {
-        services.push(Box::new(core_corosync_engine::votequorum::Votequorum::new(files.clone())));
+        services.push(Box::new(core_corosync_engine::votequorum::Votequorum::new(files.clone()).for_release(release)));
     }
     services
 }

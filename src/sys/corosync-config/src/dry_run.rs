@@ -8,12 +8,12 @@ use core_corosync_config::map::{Map, Value};
 use core_corosync_engine::quorum::Quorum;
 use core_corosync_engine::service::{Host, Link, NodeStatus, Request, Service, StateDirectory, Transport};
 use core_corosync_engine::votequorum::Votequorum;
-use core_types::{ConnId, CsError, Guarantee, Level, Nanos, NodeId, RingId};
+use core_types::{ConnId, CorosyncRelease, CsError, Guarantee, Level, Nanos, NodeId, RingId};
 use std::{fmt, path::Path};
 
 /// Returns the warnings with which the daemon would start, or the reason why it would not.
-pub fn dry_run(file: &Path) -> Result<Vec<String>, String> {
-    let machine = Machine { file: file.to_owned() };
+pub fn dry_run(file: &Path, release: CorosyncRelease) -> Result<Vec<String>, String> {
+    let machine = Machine { file: file.to_owned(), release };
     let mut map = Map::new();
     let sources = parse(&machine, &mut map)?;
 

@@ -4,6 +4,7 @@ use core_corosync_config::map::Map;
 use core_corosync_config::{
     Error, Files, IpVersion, KeyError, ProcessOptions, Sources, SystemInfo, TotemConfig, Warning,
 };
+use core_types::CorosyncRelease;
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::net::IpAddr;
@@ -50,9 +51,15 @@ fn read_uidgid(main: &Path) -> Vec<(String, Vec<u8>)> {
 pub struct Machine {
     /// The main file.
     pub file: PathBuf,
+    /// The release whose rules and defaults apply.
+    pub release: CorosyncRelease,
 }
 
 impl SystemInfo for Machine {
+    fn release(&self) -> CorosyncRelease {
+        self.release
+    }
+
     fn user_id(&self, name: &str) -> Result<Option<u32>, String> {
         sys_os::user_id(name).map_err(|errno| errno.desc().to_owned())
     }

@@ -1,7 +1,7 @@
 //! Delivers events to the caller's callbacks.
 
 use crate::handle::{Connection, connection};
-use crate::types::{ExpectedVotesNotify, NodelistNotify, QuorumNotify};
+use crate::types::{ExpectedVotesNotify, ExtraInfoNotify, NodelistNotify, QuorumNotify};
 use capi_ffi::{CRingId, Events, Frame};
 use core_corosync_messages::votequorum::ipc::ListedNode;
 use core_types::CsError;
@@ -18,6 +18,7 @@ enum Call {
     Quorum { notify: QuorumNotify, context: u64, quorate: u32, nodes: *mut ListedNode, count: u32 },
     Nodelist { notify: NodelistNotify, context: u64, ring: CRingId, members: *mut u32, count: u32 },
     ExpectedVotes { notify: ExpectedVotesNotify, context: u64, votes: u32 },
+    ExtraInfo { notify: ExtraInfoNotify, context: u64, nodeid: u32, info: *mut u8, length: u32 },
 }
 
 impl Events for VotequorumEvents {
@@ -53,6 +54,10 @@ impl Events for VotequorumEvents {
             Some(Event::ExpectedVotes { context, votes }) => {
                 functions.expected_votes.map(|notify| Call::ExpectedVotes { notify, context, votes })
             }
+            Some(Event::ExtraInfo { context, nodeid, info }) => {
+                let (length, info) = (info.len() as u32, frame.lists().add(&info)?);
+                functions.extra_info.map(|notify| Call::ExtraInfo { notify, context, nodeid, info, length })
+            }
             None => None,
         };
         Ok(call)
@@ -70,6 +75,9 @@ impl Events for VotequorumEvents {
                     notify(handle, context, ring, count, members);
                 }
                 Call::ExpectedVotes { notify, context, votes } => notify(handle, context, votes),
+                Call::ExtraInfo { notify, context, nodeid, info, length } => {
+                    notify(handle, context, nodeid, length, info.cast());
+                }
             }
         }
     }

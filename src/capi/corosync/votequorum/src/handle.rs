@@ -1,6 +1,6 @@
 //! Connections with their handles, descriptors and contexts.
 
-use crate::types::Callbacks;
+use crate::types::{Callbacks, Model};
 use capi_ffi::{HandleState, Handles, guard};
 use core_types::CsError;
 use corosync_client::EventSource;
@@ -11,7 +11,7 @@ use std::sync::Arc;
 /// The connection of a `votequorum_handle_t`.
 pub(crate) struct Connection {
     pub(crate) votequorum: Votequorum,
-    pub(crate) callbacks: Callbacks,
+    pub(crate) callbacks: Model,
     pub(crate) handle_state: HandleState,
 }
 
@@ -30,18 +30,34 @@ pub(crate) fn connection(handle: u64) -> Result<Arc<Connection>, CsError> {
 #[capi_ffi::symbol_version("COROSYNC_VOTEQUORUM_1.0")]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn votequorum_initialize(handle: *mut u64, callbacks: *mut Callbacks) -> u32 {
-    guard(|| {
-        if handle.is_null() {
-            return Err(CsError::InvalidParam);
-        }
-        // SAFETY: null or valid for a read by this function's contract
-        let callbacks = unsafe { callbacks.as_ref() }.copied().unwrap_or_default();
-        let connection =
-            Connection { votequorum: Votequorum::connect()?, callbacks, handle_state: HandleState::default() };
-        // SAFETY: valid for a write by this function's contract
-        unsafe { capi_ffi::set(handle, HANDLES.insert(Arc::new(connection))) };
-        Ok(())
-    })
+    // SAFETY: this function's contract, passed on
+    guard(|| unsafe { connect(handle, callbacks.as_ref().copied().unwrap_or_default().into()) })
+}
+
+/// Connects to the local corosync, with a callback for extra information, too. `model` may be null.
+///
+/// # Safety
+/// As for `votequorum_initialize`.
+#[capi_ffi::symbol_version("COROSYNC_VOTEQUORUM_1.1")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn votequorum_model_initialize(handle: *mut u64, model: *const Model) -> u32 {
+    // SAFETY: this function's contract, passed on
+    guard(|| unsafe { connect(handle, model.as_ref().copied().unwrap_or_default()) })
+}
+
+/// Connects, and stores the new handle.
+///
+/// # Safety
+/// `handle` is null or valid for a write.
+unsafe fn connect(handle: *mut u64, callbacks: Model) -> Result<(), CsError> {
+    if handle.is_null() {
+        return Err(CsError::InvalidParam);
+    }
+
+    let connection = Connection { votequorum: Votequorum::connect()?, callbacks, handle_state: HandleState::default() };
+    // SAFETY: valid for a write by this function's contract
+    unsafe { capi_ffi::set(handle, HANDLES.insert(Arc::new(connection))) };
+    Ok(())
 }
 
 /// Closes the connection. A running dispatch ends after its callback.

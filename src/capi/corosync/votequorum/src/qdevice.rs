@@ -4,8 +4,8 @@ use crate::handle::connection;
 use capi_ffi::{CRingId, guard};
 use core_corosync_messages::votequorum::NameField;
 use core_types::CsError;
-use corosync_client::votequorum::device_name;
-use std::ffi::{c_char, c_uint};
+use corosync_client::votequorum::{EXTRA_INFO_MAX, device_name};
+use std::ffi::{c_char, c_uint, c_void};
 
 /// Returns a caller's device name. Returns CS_ERR_INVALID_PARAM if it is null, empty or too long.
 ///
@@ -92,5 +92,55 @@ unsafe extern "C-unwind" fn votequorum_qdevice_master_wins(handle: u64, name: *c
         // SAFETY: null or a string by this function's contract
         let name = unsafe { read_device_name(name) }?;
         connection(handle)?.votequorum.qdevice_master_wins(name, allow)
+    })
+}
+
+/// Gets the extra information of a node's device. The outputs are written only on success.
+///
+/// # Safety
+/// `ei_size` is null or valid for a write. `extra_info` is null or has room for `VOTEQUORUM_QDEVICE_EXTRA_NODEINFO_MAXSIZE` bytes.
+#[capi_ffi::symbol_version("COROSYNC_VOTEQUORUM_1.1")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn votequorum_get_qdevice_extra_info(
+    handle: u64,
+    nodeid: c_uint,
+    ei_size: *mut u32,
+    extra_info: *mut c_void,
+) -> u32 {
+    guard(|| {
+        if ei_size.is_null() || extra_info.is_null() {
+            return Err(CsError::InvalidParam);
+        }
+        let info = connection(handle)?.votequorum.qdevice_extra_info(nodeid)?;
+
+        // SAFETY: valid for writes by this function's contract; the client refuses longer information
+        unsafe {
+            capi_ffi::set(ei_size, info.len() as u32);
+            extra_info.cast::<u8>().copy_from_nonoverlapping(info.as_ptr(), info.len());
+        }
+        Ok(())
+    })
+}
+
+/// Sets the extra information of the registered device. A null pointer or a length of 0 removes it.
+///
+/// # Safety
+/// `extra_info` is null or valid for reads of `ei_size` bytes.
+#[capi_ffi::symbol_version("COROSYNC_VOTEQUORUM_1.1")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn votequorum_set_qdevice_extra_info(
+    handle: u64,
+    ei_size: u32,
+    extra_info: *const c_void,
+) -> u32 {
+    guard(|| {
+        let connection = connection(handle)?;
+        let length = if extra_info.is_null() { 0 } else { ei_size as usize };
+        if length > EXTRA_INFO_MAX {
+            return Err(CsError::InvalidParam);
+        }
+
+        // SAFETY: valid for that many bytes by this function's contract
+        connection.votequorum.set_qdevice_extra_info(unsafe { capi_ffi::bytes(extra_info.cast(), length) }?)
     })
 }

@@ -5,6 +5,7 @@ use capi_ffi::guard;
 use core_corosync_messages::votequorum::QDEVICE_NAME_MAX;
 use core_corosync_messages::votequorum::ipc::InfoReply;
 use core_types::CsError;
+use corosync_client::votequorum::TRACK_EXTRA_INFO;
 use std::ffi::c_uint;
 
 /// `struct votequorum_info`.
@@ -86,7 +87,11 @@ unsafe extern "C-unwind" fn votequorum_setvotes(handle: u64, nodeid: c_uint, vot
 #[capi_ffi::symbol_version("COROSYNC_VOTEQUORUM_1.0")]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn votequorum_trackstart(handle: u64, context: u64, flags: c_uint) -> u32 {
-    guard(|| connection(handle)?.votequorum.track_start(context, flags))
+    guard(|| {
+        let connection = connection(handle)?;
+        let extra_info = if connection.callbacks.extra_info.is_some() { TRACK_EXTRA_INFO } else { 0 };
+        connection.votequorum.track_start(context, flags | extra_info)
+    })
 }
 
 /// Ends the subscription.

@@ -1,13 +1,15 @@
 //! Defines the keys of corosync.conf: their types, checks and names in the map (`main_config_parser_cb`).
 
 use crate::interface::Interface;
-use crate::language::{Item, Sink, strip_spaces};
+use crate::language::{Item, Sink, strip_latin1_spaces, strip_spaces};
 use crate::logging::Logger;
 use crate::map::{Map, Type, Value};
 use crate::sources::Sources;
 use crate::store::{parse_integer, store};
 use crate::system_info::SystemInfo;
+use crate::totem::{CIPHERS, HASHES};
 use crate::{dscp, uidgid};
+use core_types::CorosyncChange;
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Section {
@@ -28,6 +30,13 @@ pub(crate) enum Section {
     Resource,
 }
 
+impl Section {
+    /// Returns whether a file may have several such sections, each with its own keys in the map.
+    fn is_list_entry(self) -> bool {
+        matches!(self, Section::Node | Section::Interface | Section::LoggerSubsys | Section::LoggingDaemon)
+    }
+}
+
 /// Stores the main file's settings in a map.
 pub(crate) struct MainFileSink<'a> {
     file: &'a str,
@@ -38,12 +47,14 @@ pub(crate) struct MainFileSink<'a> {
     interface_lines: Vec<(String, usize)>,
     logger: Logger,
     node: u32,
+    /// The number of open sections inside a node, an interface or a logger that belong to it.
+    nested: usize,
 }
 
 impl<'a> MainFileSink<'a> {
     pub(crate) fn new(file: &'a str, map: &'a mut Map, system: &'a dyn SystemInfo, sources: &'a mut Sources) -> Self {
         let (interface, logger) = Default::default();
-        MainFileSink { file, map, system, sources, interface, interface_lines: Vec::new(), logger, node: 0 }
+        MainFileSink { file, map, system, sources, interface, interface_lines: Vec::new(), logger, node: 0, nested: 0 }
     }
 }
 
@@ -189,13 +200,8 @@ fn allowed_totem_values(path: &str) -> Option<AllowedValues> {
     Some(match path {
         "totem.ip_version" => (&["ipv4", "ipv6", "ipv6-4", "ipv4-6"], "Invalid ip_version type"),
         "totem.knet_relay" => (&["yes", "no", "auto"], "Invalid totem.knet_relay. Should be yes, no or auto"),
-        "totem.crypto_cipher" => {
-            (&["none", "aes256", "aes192", "aes128"], "Invalid cipher type. Should be none, aes256, aes192 or aes128")
-        }
-        "totem.crypto_hash" => (
-            &["none", "md5", "sha1", "sha256", "sha384", "sha512"],
-            "Invalid hash type. Should be none, md5, sha1, sha256, sha384 or sha512",
-        ),
+        "totem.crypto_cipher" => (&CIPHERS, "Invalid cipher type. Should be none, aes256, aes192 or aes128"),
+        "totem.crypto_hash" => (&HASHES, "Invalid hash type. Should be none, md5, sha1, sha256, sha384 or sha512"),
         _ => return None,
     })
 }
@@ -240,6 +246,7 @@ impl MainFileSink<'_> {
         let value = match key_type(section, item) {
             _ if key == dscp::KEY => dscp::parse(item.value).map_or_else(text, Value::U8),
             Type::String => text(),
+            _ if key.contains(".rrp_") && self.system.release().has(CorosyncChange::RrpOptionsAreText) => text(),
             kind => parse_integer(&key, item.value, kind)?,
         };
         check_value(section, item, self.system)?;
@@ -264,12 +271,25 @@ impl Sink for MainFileSink<'_> {
             }
             Some(Section::LoggerSubsys | Section::LoggingDaemon) => self.logger = Logger::default(),
             Some(Section::Nodelist) => self.node = 0,
+            None if inherited.is_list_entry() && self.system.release().has(CorosyncChange::NestedSectionsAreKept) => {
+                self.nested += 1;
+            }
             _ => {}
         }
         Ok(section.unwrap_or(inherited))
     }
 
     fn item(&mut self, item: &Item<'_>, section: Section) -> Result<(), String> {
+        let mut item = Item { ..*item };
+        if self.nested > 0 {
+            // All list entries are on the second level.
+            item.key = item.path.splitn(3, '.').last().unwrap_or(item.key);
+        }
+        if self.system.release().has(CorosyncChange::Latin1SpacesAreBlank) {
+            item.value = strip_latin1_spaces(item.value);
+        }
+
+        let item = &item;
         match section {
             Section::Interface => {
                 if self.interface.accept(item)? {
@@ -289,6 +309,11 @@ impl Sink for MainFileSink<'_> {
     }
 
     fn close(&mut self, section: Section) -> Result<(), String> {
+        if self.nested > 0 {
+            self.nested -= 1;
+            return Ok(());
+        }
+
         match section {
             Section::Interface => {
                 let (sources, file, lines) = (&mut *self.sources, self.file, &self.interface_lines);

@@ -219,11 +219,21 @@ fn trim<'a>(text: &'a [u8], more: &[u8]) -> &'a [u8] {
 pub(crate) fn strip_spaces<'a>(text: &'a [u8], more: &[u8]) -> &'a [u8] {
     let mut text = trim(text, more);
     loop {
-        let stripped = text.strip_prefix(NO_BREAK_SPACE).unwrap_or(text);
+        let stripped = strip_latin1_spaces(text.strip_prefix(NO_BREAK_SPACE).unwrap_or(text));
         let stripped = trim(stripped.strip_suffix(NO_BREAK_SPACE).unwrap_or(stripped), more);
         if stripped.len() == text.len() {
             return text;
         }
         text = stripped;
     }
+}
+
+/// Removes blanks and Latin-1's non-breaking spaces at both ends. That byte also ends characters of UTF-8, which stay whole.
+pub(crate) fn strip_latin1_spaces(text: &[u8]) -> &[u8] {
+    let is_space = |byte: &u8| *byte == 0xa0 || is_blank(*byte);
+    let text = &text[text.iter().take_while(|byte| is_space(byte)).count()..];
+    let end = text.len() - text.iter().rev().take_while(|byte| is_space(byte)).count();
+
+    let valid = text.utf8_chunks().next().map_or(0, |chunk| chunk.valid().trim_end_matches([' ', '\t']).len());
+    &text[..end.max(valid)]
 }

@@ -36,7 +36,7 @@ pub use reload::{RELOAD_ERROR, Reload, reload, set_reload_error, without_reloads
 pub use sections::{Section, read_sections};
 pub use sources::Sources;
 pub use system_info::{IpVersion, KeyError, SystemInfo};
+pub use totem::{CIPHERS, HASHES, KEY_LENGTHS, is_encrypted_by_default, setting_changes, transport_changes};
 pub use totem::{
     Crypto, KnetProtocol, Link, Member, RelayMode, Timers, TotemConfig, TransportChange, TransportKind, Warning,
 };
-pub use totem::{KEY_LENGTHS, setting_changes, transport_changes};

@@ -1,5 +1,6 @@
 //! Defines the queries of a configuration to the local system.
 
+use core_types::CorosyncRelease;
 use std::net::IpAddr;
 
 /// The allowed address families of a name, and the preferred one (`totem.ip_version`).
@@ -41,6 +42,10 @@ pub enum KeyError {
 
 /// Queries that need the local system, such as users, groups, addresses and key files.
 pub trait SystemInfo {
+    /// Returns the release whose rules and defaults apply.
+    fn release(&self) -> CorosyncRelease {
+        CorosyncRelease::OLDEST
+    }
     /// Returns a user's id (`getpwnam`), or `None` if there is no such user. The error is the system's message.
     fn user_id(&self, name: &str) -> Result<Option<u32>, String>;
     /// Returns a group's id (`getgrnam`), or `None` if there is no such group. The error is the system's message.

@@ -364,6 +364,18 @@ fn the_addresses_of_a_node_are_returned() {
 }
 
 #[test]
+fn an_address_that_begins_with_zeros_is_returned() {
+    let (mut cfg, mut host) = started();
+    host.transport.links.insert(NodeId(1), vec![link(0, "::1")]);
+    host.send_request(&mut cfg, 1, request::NODE_ADDRESSES, &0u32.to_ne_bytes());
+
+    let (_, bytes) = host.replies.pop_front().unwrap();
+    let (head, addresses) = wire::AddressesReply::read_from_prefix(&bytes).unwrap();
+    assert_eq!(head.count, 1);
+    assert_eq!(addresses, std::net::Ipv6Addr::LOCALHOST.octets());
+}
+
+#[test]
 fn the_status_of_a_node_is_returned() {
     let (mut cfg, mut host) = started();
     let status = NodeStatus {

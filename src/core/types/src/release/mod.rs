@@ -4,6 +4,7 @@
 //! program therefore gets a [`Release`] at its start. Code asks it for a named [`Change`], and never compares version numbers.
 
 mod change;
+pub(crate) mod corosync;
 
 pub use change::Change;
 

@@ -18,9 +18,6 @@ use std::{collections::BTreeSet, fs, path::Path};
 use sys_pacemaker_daemon::{Environment, RELEASE_VARIABLE, nearest_release};
 use tokio::{task::spawn_blocking, time::timeout};
 
-/// The files with the environment of Corosync's unit.
-const COROSYNC_SETTINGS: [&str; 2] = ["/etc/default/corosync", "/etc/sysconfig/corosync"];
-
 /// What the daemons would find.
 pub(super) struct Start {
     /// The installed release of Pacemaker, or the nearest known one.
@@ -105,13 +102,14 @@ impl Start {
 
     async fn examine_corosync(&mut self) {
         let banner = self.ask("corosync", "-v").await.unwrap_or_default();
-        self.findings.extend(banner.split('\'').nth(1).and_then(start::judge_corosync_version));
+        let settings = self.read_settings(&paths::COROSYNC_SETTINGS);
+        let (release, refusal) = start::judge_corosync_release(&banner, &settings);
+        self.findings.extend(refusal);
 
-        let settings = self.read_settings(&COROSYNC_SETTINGS);
         let file = configuration_file(settings.get("COROSYNC_OPTIONS").unwrap_or_default());
         let path = Path::new(file).to_owned();
         if let Ok(Ok(outcome)) =
-            timeout(QUERY_TIMEOUT, spawn_blocking(move || sys_corosync_config::dry_run(&path))).await
+            timeout(QUERY_TIMEOUT, spawn_blocking(move || sys_corosync_config::dry_run(&path, release))).await
         {
             self.findings.extend(start::judge_corosync(file, outcome));
         } else {

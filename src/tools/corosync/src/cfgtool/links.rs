@@ -3,7 +3,7 @@
 use super::connect;
 use crate::tool::{Explain, Failure, Outcome, Output};
 use core_corosync_messages::cfg::{LinkStatusV1, NodeStatusV1, field_text};
-use core_types::{CsError, INTERFACE_MAX, text::from_bytes};
+use core_types::{CorosyncChange, CsError, INTERFACE_MAX, text::from_bytes};
 use corosync_client::cmap::Cmap;
 use std::collections::BTreeMap;
 
@@ -62,6 +62,9 @@ impl Links {
         for (number, protocol) in self.protocols.iter().enumerate() {
             let Some(link) = self.link(sample, number) else { continue };
             output.line(format_args!("LINK ID {number} {protocol}"));
+            if protocol == "sctp" && sys_corosync_config::nearest_release().has(CorosyncChange::SctpIsDeprecated) {
+                output.line("**SCTP is deprecated and will be removed in a future release");
+            }
             output.line(format_args!("\taddr\t= {}", from_bytes(field_text(&link.source))));
             let state = |node: &u32| match self.link(*node, number) {
                 _ if *node == self.own => ('n', "localhost"),

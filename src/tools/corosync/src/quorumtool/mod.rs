@@ -8,20 +8,24 @@ use crate::{
 };
 use clap::{Parser, value_parser};
 use core_corosync_messages::votequorum::ipc::info;
-use core_types::{COROSYNC_VERSION, mar::track};
+use core_types::{mar::track, text::to_bytes};
 use corosync_client::{
+    EventSource,
     cfg::Cfg,
     cmap::Cmap,
-    quorum::{Membership, Quorum},
-    votequorum::Votequorum,
+    quorum::{self, Membership, Quorum},
+    votequorum::{self, Votequorum},
 };
 use report::{Member, Style};
-use std::num::NonZeroU32;
+use std::{num::NonZeroU32, time::Duration};
 
 /// Of these options, the last one counts.
-const COMMANDS: [&str; 6] = ["status", "monitor", "list", "expected", "votes", "forget_device"];
+const COMMANDS: [&str; 9] =
+    ["status", "monitor", "list", "expected", "votes", "forget_device", "watch", "extra_info", "clear_extra_info"];
 /// The exit status in a partition without quorum.
 const NOT_QUORATE: u8 = 2;
+/// The longest delay of a line about the quorum with `-W`.
+const WATCH_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Shows whether this node's partition has quorum, and changes votes.
 #[derive(Debug, Parser)]
@@ -50,6 +54,15 @@ pub(crate) struct Arguments {
     /// Unregister this node's quorum device. Its votes are lost, and with them maybe the quorum
     #[arg(short, overrides_with_all = COMMANDS)]
     forget_device: bool,
+    /// Print a line for each change of the quorum (q), or of a quorum device's extra information (x)
+    #[arg(short = 'W', value_name = "q|x|qx", overrides_with_all = COMMANDS)]
+    watch: Option<String>,
+    /// Set the extra information of this node's quorum device
+    #[arg(short = 'X', value_name = "TEXT", overrides_with_all = COMMANDS, allow_hyphen_values = true)]
+    extra_info: Option<String>,
+    /// Remove the extra information of this node's quorum device
+    #[arg(short = 'C', overrides_with_all = COMMANDS)]
+    clear_extra_info: bool,
     /// Print the version of corosync that this tool replaces
     #[arg(short = 'V')]
     version: bool,
@@ -103,7 +116,15 @@ impl Services {
             let name =
                 style.name(names.remove(id).flatten(), &addresses.inspect_err(Failure::warn).unwrap_or_default());
             let info = self.votes.as_ref().and_then(|votes| votes.info(*id).ok());
-            Member { id: *id, is_local: *id == self.own, name, info }
+
+            let wanted = info::QDEVICE_REGISTERED | info::QDEVICE_HAS_EXTRA_INFO;
+            let extra_info = match &self.votes {
+                Some(votes) if info.is_some_and(|info| info.flags & wanted == wanted) => {
+                    votes.qdevice_extra_info(*id).ok()
+                }
+                _ => None,
+            };
+            Member { id: *id, is_local: *id == self.own, name, info, extra_info }
         };
         membership.members.iter().map(describe).collect()
     }
@@ -121,6 +142,44 @@ impl Services {
         Ok(())
     }
 
+    fn set_extra_info(&self, info: &[u8]) -> Outcome {
+        let votes = self.votes_for("set quorum device extra info")?;
+        votes.set_qdevice_extra_info(info).or_named("Failed to set extra info")
+    }
+
+    /// Prints a line for each event of the kinds in `letters`, until corosync ends.
+    fn watch(&self, letters: &str, deadline: Deadline, output: &mut Output) -> Outcome {
+        const NO_QUORUM: &str = "Unable to dispatch quorum status:";
+
+        let Some(votes) = &self.votes else {
+            output.line("\nQuorum is not configured - cannot monitor");
+            return Err(Failure::silent(1));
+        };
+        self.track(track::CHANGES)?;
+        votes.track().or_named("Unable to start votequorum status tracking:")?;
+        drop(deadline);
+        output.line("Watching for updates:");
+
+        loop {
+            while let Some(event) = self.quorum.try_next_event().or_named(NO_QUORUM)? {
+                if let quorum::Event::Quorum(membership) = event
+                    && letters.contains('q')
+                {
+                    output.line(if membership.is_quorate { "Quorate" } else { "Not quorate" });
+                }
+            }
+            output.flush()?;
+
+            // The quorum service can report a change after votequorum's last event, so the wait is limited.
+            let event = votes.next_event_timeout(WATCH_INTERVAL).or_named("Unable to dispatch votequorum status:")?;
+            if let Some(votequorum::Event::ExtraInfo { nodeid, info, .. }) = event
+                && letters.contains('x')
+            {
+                output.line(format_args!("{nodeid:10} {}", report::describe_extra_info(&info)));
+            }
+        }
+    }
+
     fn forget_device(&self) -> Outcome {
         let votes = self.votes_for("unregister quorum device")?;
         let own = votes.info(self.own).or_named("Unable to get quorum device info:")?;
@@ -134,9 +193,16 @@ impl Services {
 impl Tool for Arguments {
     fn run(self, output: &mut Output) -> Outcome {
         if self.version {
-            output.line(format_args!("corosync-quorumtool version: {COROSYNC_VERSION}"));
+            let version = sys_corosync_config::nearest_release().version();
+            output.line(format_args!("corosync-quorumtool version: {version}"));
             return Ok(());
         }
+        if self.watch.as_ref().is_some_and(|letters| !letters.contains(['q', 'x'])) {
+            return Err(Failure::new(
+                "Invalid watch option. valid watch options are q(quorum) or x(qdevice extra info)",
+            ));
+        }
+
         let deadline = Deadline::start();
         let services = Services::connect()?;
         match self {
@@ -150,6 +216,11 @@ impl Tool for Arguments {
                 changed.or_named(format_args!("Unable to set votes {votes} for nodeid: {node}:"))
             }
             Arguments { forget_device: true, .. } => services.forget_device(),
+            Arguments { watch: Some(letters), .. } => services.watch(&letters, deadline, output),
+            Arguments { extra_info: Some(text), .. } => {
+                services.set_extra_info(&[&to_bytes(&text)[..], b"\0"].concat())
+            }
+            Arguments { clear_extra_info: true, .. } => services.set_extra_info(&[]),
             Arguments { list: true, style, .. } => {
                 services.track(track::CURRENT)?;
                 services.print_members(&services.next_membership()?, &style, output);

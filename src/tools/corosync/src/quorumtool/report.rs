@@ -49,6 +49,8 @@ pub(super) struct Member {
     pub(super) is_local: bool,
     pub(super) name: String,
     pub(super) info: Option<InfoReply>,
+    /// The extra information of its quorum device.
+    pub(super) extra_info: Option<Vec<u8>>,
 }
 
 impl Member {
@@ -63,6 +65,20 @@ impl Member {
         }
         let flags = [(info::QDEVICE_ALIVE, "A"), (info::QDEVICE_CAST_VOTE, "V"), (info::QDEVICE_MASTER_WINS, "MW")];
         flags.map(|(flag, name)| format!("{}{name}", if self.has(flag) { "" } else { "N" })).join(",")
+    }
+}
+
+/// Returns extra information as text if it is a printable C string, and otherwise in hexadecimal.
+pub(super) fn describe_extra_info(info: &[u8]) -> String {
+    match info {
+        [] => "<unset>".to_owned(),
+        [text @ .., 0] if text.iter().all(|byte| matches!(byte, b' '..=b'~')) => {
+            String::from_utf8_lossy(text).into_owned()
+        }
+        _ => {
+            let bytes: Vec<String> = info.iter().map(|byte| format!("{byte:02X} ")).collect();
+            format!("{} bytes: {}", info.len(), bytes.concat())
+        }
     }
 }
 
@@ -141,7 +157,13 @@ impl Style {
         output.line(row(["Nodeid", "Votes", "Qdevice"], "Name"));
         for member in &members {
             let votes = member.info.map_or(0, |info| info.votes).to_string();
-            let name = format!("{}{}", member.name, if member.is_local { " (local)" } else { "" });
+            let extra_info = member.extra_info.as_deref().map(|info| format!(" [{}]", describe_extra_info(info)));
+            let name = format!(
+                "{}{}{}",
+                member.name,
+                extra_info.unwrap_or_default(),
+                if member.is_local { " (local)" } else { "" }
+            );
             output.line(row([&self.id(member.id), &votes, &member.device_state()], &name));
         }
         if let Some(InfoReply { qdevice_votes, qdevice_name, .. }) = device {

@@ -12,6 +12,7 @@ mod machine;
 mod manual;
 mod newer;
 mod refused;
+mod release_3_2;
 mod rust_client;
 mod senders;
 mod sick;

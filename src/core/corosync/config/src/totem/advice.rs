@@ -44,6 +44,7 @@ impl TotemConfig {
     pub fn advice(&self, map: &Map) -> Vec<String> {
         let mut lines = unimplemented_settings(map);
         lines.extend(self.ignored_own_settings(map));
+        lines.extend(self.crypto.advice(map, self.release));
         if let Some(text) = map.text(dscp::KEY) {
             lines.push(format!("Ignoring {} \"{text}\": use 0 to 63, cs0 to cs7, af11 to af43, or ef", dscp::KEY));
         }

@@ -13,10 +13,10 @@ mod validate;
 use crate::error::Error;
 use crate::map::{Change, Map};
 use crate::system_info::{IpVersion, SystemInfo};
-use core_types::{INTERFACE_MAX, NodeId, PROCESSOR_COUNT_MAX};
+use core_types::{CorosyncRelease, INTERFACE_MAX, NodeId, PROCESSOR_COUNT_MAX};
 use std::net::IpAddr;
 
-pub use crypto::{Crypto, KEY_LENGTHS};
+pub use crypto::{CIPHERS, Crypto, HASHES, KEY_LENGTHS, is_encrypted_by_default};
 pub use plan::{TransportChange, setting_changes, transport_changes};
 pub use timers::{RelayMode, Timers};
 
@@ -147,6 +147,8 @@ pub struct TotemConfig {
     pub links: [Link; INTERFACE_MAX],
     /// Timers, windows and other settings that may change at run time.
     pub timers: Timers,
+    /// The release whose defaults were used.
+    pub release: CorosyncRelease,
 }
 
 impl TotemConfig {
@@ -211,6 +213,7 @@ impl TotemConfig {
             broadcast: false,
             links: Default::default(),
             timers: Timers::default(),
+            release: system.release(),
         })
     }
 

@@ -125,6 +125,7 @@ mod tests {
             broadcast: false,
             links: Default::default(),
             timers: Timers::default(),
+            release: core_types::CorosyncRelease::OLDEST,
         };
         for &number in links {
             let link = &mut config.links[usize::from(number)];

@@ -86,8 +86,7 @@ pub(crate) fn send_node_addresses(host: &mut dyn Host, conn: ConnId, node: NodeI
     let mut bytes = Vec::with_capacity(links.len() * wire::ADDRESS_LEN);
     let mut count = 0;
     for address in links.iter().map(|link| padded_address(link.address)) {
-        // like the reference, skips addresses that start with two zero bytes, such as ::1
-        if address[..2] != [0, 0] {
+        if address != [0; wire::ADDRESS_LEN] {
             bytes.extend_from_slice(&address);
             count += 1;
         }

@@ -68,6 +68,7 @@ impl Votequorum {
                     self.handle_qdevice_rename(host, old, new, from);
                 }
             }
+            exec::EXTRA_INFO => self.extra_infos.handle_message(host, &self.nodes, body, from, swapped),
             _ => {}
         }
     }
@@ -89,6 +90,9 @@ impl Votequorum {
         if known.is_none() && !self.nodes.add(id) {
             log!(host, LOG, Critical, "Unable to find memory for node {nodeid} data!!");
             return;
+        }
+        if flags & flags::QDEVICE_EXTRA_INFO == 0 {
+            self.extra_infos.handle_absence(host, id);
         }
         let mut options = RecalculateOptions::default();
         let gains_quorum = !self.quorate && flags & flags::QUORATE != 0;

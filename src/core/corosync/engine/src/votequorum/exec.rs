@@ -11,8 +11,10 @@ pub const RECONFIGURE: u16 = 1;
 pub const QDEVICE_REG: u16 = 2;
 /// [`QdeviceReconfigure`].
 pub const QDEVICE_RECONFIGURE: u16 = 3;
+/// [`ExtraInfo`]. Releases before 3.2 discard it with a warning.
+pub const EXTRA_INFO: u16 = 4;
 /// The number of message types.
-pub const COUNT: u16 = 4;
+pub const COUNT: u16 = 5;
 
 /// Flags that describe a node ([`Nodeinfo::flags`]; `NODE_FLAGS_*`).
 pub mod flags {
@@ -32,6 +34,8 @@ pub mod flags {
     pub const QDEVICE_CAST_VOTE: u32 = 64;
     /// A partition with the vote of the node's device has quorum, whatever its other votes.
     pub const QDEVICE_MASTER_WINS: u32 = 128;
+    /// The node's device has set extra information.
+    pub const QDEVICE_EXTRA_INFO: u32 = 256;
 }
 
 /// The settings that [`Reconfigure`] changes (`VOTEQUORUM_RECONFIG_PARAM_*`).
@@ -142,6 +146,16 @@ impl QdeviceReconfigure {
     pub fn new(old: NameField, new: NameField) -> Self {
         QdeviceReconfigure { old, new, pad: [0; 2] }
     }
+}
+
+/// `req_exec_quorum_qdevice_set_extra_info`: the extra information of the sender's quorum device. `length` bytes follow.
+#[derive(Clone, Copy, Debug, FromBytes, IntoBytes, Immutable, KnownLayout)]
+#[repr(C)]
+pub struct ExtraInfo {
+    /// The sender's id. Receivers use the one that totem reports.
+    pub nodeid: u32,
+    /// The length of the information, or 0 to remove it.
+    pub length: u32,
 }
 
 #[cfg(test)]

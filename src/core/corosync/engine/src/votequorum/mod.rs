@@ -8,6 +8,7 @@
 mod config;
 mod deliver;
 pub mod exec;
+mod extra_info;
 mod nodes;
 mod notify;
 mod qdevice;

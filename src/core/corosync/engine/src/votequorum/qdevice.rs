@@ -7,8 +7,8 @@ use crate::votequorum::recalculate::RecalculateOptions;
 use crate::votequorum::requests::send_status;
 use crate::votequorum::state::{LOG, Votequorum, set_key};
 use core_corosync_messages::votequorum::ipc::{MasterWinsRequest, PollRequest, UpdateRequest};
-use core_corosync_messages::votequorum::{NameField, decode_name};
-use core_types::{ConnId, CsError, MILLIS, Nanos, NodeId};
+use core_corosync_messages::votequorum::{NameField, QDEVICE_NODEID, decode_name, extra_info};
+use core_types::{ConnId, CorosyncChange, CsError, MILLIS, Nanos, NodeId};
 use std::fmt::Display;
 
 /// All flags that describe a node's quorum device.
@@ -90,6 +90,10 @@ impl Votequorum {
             (self.qdevice.is_timer_armed, self.qdevice.is_poll_awaited) = (false, false);
         }
         self.nodes.local_node_mut().set_flags(QDEVICE_FLAGS, false);
+        // Older nodes log a warning for this message, so only 3.2 sends it without need.
+        if self.extra_infos.has(host.nodeid()) || self.release.has(CorosyncChange::ExtraInfo) {
+            self.publish_extra_info(host, &[]);
+        }
         self.send_local_node(host);
         let name = self.qdevice.name.clone();
         if send_qdevice_reg(host, UNREGISTER, &name).is_err() {
@@ -166,6 +170,31 @@ impl Votequorum {
         self.qdevice.master_wins = allow != 0;
         set_key(host, "runtime.votequorum.qdevice_master_wins", allow);
         Ok(())
+    }
+
+    /// Handles a request to set the registered device's extra information.
+    pub(crate) fn set_extra_info(&mut self, host: &mut dyn Host, message: &[u8]) -> Result<(), CsError> {
+        if !self.qdevice.can_operate {
+            return Err(CsError::Access);
+        }
+        let info = extra_info::decode_request(message).ok_or(CsError::InvalidParam)?;
+        if !self.has_qdevice() {
+            return Err(CsError::NotExist);
+        }
+
+        self.publish_extra_info(host, info);
+        Ok(())
+    }
+
+    /// Returns a node's extra information. Unlike in other requests, node 0 is the device itself, which has none.
+    pub(crate) fn get_extra_info(&self, node: u32) -> Result<&[u8], CsError> {
+        if !self.qdevice.can_operate {
+            return Err(CsError::Access);
+        }
+        if node != QDEVICE_NODEID && self.nodes.get(NodeId(node)).is_none() {
+            return Err(CsError::NotExist);
+        }
+        Ok(self.extra_infos.get(NodeId(node)))
     }
 }
 

@@ -9,9 +9,9 @@ use crate::votequorum::votes::{self, TieBreaker};
 use core_corosync_messages::votequorum::ipc::{
     InfoReply, NameRequest, SetVotesRequest, TrackRequest, info, request, response, track,
 };
-use core_corosync_messages::votequorum::{QDEVICE_NODEID, encode_name};
+use core_corosync_messages::votequorum::{QDEVICE_NODEID, encode_name, extra_info};
 use core_types::mar::ResponseHeader;
-use core_types::{ConnId, CsError, NodeId};
+use core_types::{ConnId, CorosyncChange, CsError, NodeId};
 use zerocopy::{FromZeros, IntoBytes};
 
 /// The length of a request with one number, in bytes. Senders may omit the padding.
@@ -38,7 +38,10 @@ impl Votequorum {
             request::SET_EXPECTED => parse_number(message).and_then(|votes| self.set_expected(host, votes)),
             request::SET_VOTES => read_request(message).and_then(|request| self.set_votes(host, request)),
             request::TRACK_START => read_request(message).and_then(|request| self.track_start(host, conn, request)),
-            request::TRACK_STOP => self.trackers.remove(&conn).map(drop).ok_or(CsError::NotExist),
+            request::TRACK_STOP => {
+                self.extra_infos.remove_tracker(conn);
+                self.trackers.remove(&conn).map(drop).ok_or(CsError::NotExist)
+            }
             request::QDEVICE_REGISTER => match read_request::<NameRequest>(message) {
                 Ok(request) if self.has_qdevice() => self.qdevice_reregister(host, &request.name),
                 Ok(request) => match self.qdevice_register(host, conn, &request.name) {
@@ -54,6 +57,11 @@ impl Votequorum {
             request::QDEVICE_POLL => read_request(message).and_then(|request| self.qdevice_poll(host, &request)),
             request::QDEVICE_MASTER_WINS => {
                 read_request(message).and_then(|request| self.qdevice_master_wins(host, &request))
+            }
+            request::SET_EXTRA_INFO => self.set_extra_info(host, message),
+            request::GET_EXTRA_INFO => {
+                let found = parse_number(message).and_then(|node| self.get_extra_info(node));
+                return host.respond(conn, &[&extra_info::encode_reply(found)]);
             }
             _ => Err(CsError::InvalidParam),
         };
@@ -104,6 +112,7 @@ impl Votequorum {
             (node.has(flags::QDEVICE_ALIVE), info::QDEVICE_ALIVE),
             (node.has(flags::QDEVICE_CAST_VOTE), info::QDEVICE_CAST_VOTE),
             (node.has(flags::QDEVICE_MASTER_WINS), info::QDEVICE_MASTER_WINS),
+            (self.extra_infos.has(node.id), info::QDEVICE_HAS_EXTRA_INFO),
         ];
         all.into_iter().filter(|(on, _)| *on).fold(0, |flags, (_, flag)| flags | flag)
     }
@@ -144,16 +153,26 @@ impl Votequorum {
     /// Sends the current state, subscribes the client to changes, or both, as its flags request. Returns `Exist` if the
     /// client is subscribed already, after it has sent the state.
     fn track_start(&mut self, host: &mut dyn Host, conn: ConnId, request: TrackRequest) -> Result<(), CsError> {
+        // The distribution's library must not get an event that it does not know.
+        let knows_extra_info =
+            self.release.has(CorosyncChange::ExtraInfo) || request.flags & extra_info::TRACK_EXTRA_INFO != 0;
+
         if request.flags & (track::CURRENT | track::CHANGES) != 0 {
             log!(host, LOG, Debug, "sending initial status to {}", conn.0);
             self.send_nodelist(host, conn, request.context);
             self.send_quorum(host, conn, request.context);
+            if knows_extra_info {
+                self.extra_infos.send_all(host, &self.nodes, conn, request.context);
+            }
         }
         if self.trackers.contains_key(&conn) {
             return Err(CsError::Exist);
         }
         if request.flags & (track::CHANGES | track::CHANGES_ONLY) != 0 {
             self.trackers.insert(conn, request.context);
+            if knows_extra_info {
+                self.extra_infos.add_tracker(conn, request.context);
+            }
         }
         Ok(())
     }

@@ -53,17 +53,31 @@ impl Votequorum {
         self.send_pending(host);
     }
 
+    /// Stores the local device's extra information, and multicasts it. Retries later if totem's queue is full.
+    pub(crate) fn publish_extra_info(&mut self, host: &mut dyn Host, info: &[u8]) {
+        self.extra_infos.set(host.nodeid(), info);
+        self.pending.extra_info = true;
+        self.send_pending(host);
+    }
+
     /// Multicasts the states of the local node and the device that are marked as pending. Arms a retry if totem has no
     /// room.
     fn send_pending(&mut self, host: &mut dyn Host) {
         if self.pending.local {
+            // Without this flag, the other nodes forget the information.
+            let has_extra_info = self.extra_infos.has(host.nodeid());
+            self.nodes.local_node_mut().set_flags(flags::QDEVICE_EXTRA_INFO, has_extra_info);
             log_flags(host, self.nodes.local_node().flags);
             self.pending.local = deliver::send_nodeinfo(host, self.nodes.local_node()).is_err();
+        }
+        // A node that does not know this one yet would ignore its information.
+        if self.pending.extra_info && !self.pending.local {
+            self.pending.extra_info = self.extra_infos.multicast(host).is_err();
         }
         if self.pending.qdevice {
             self.pending.qdevice = deliver::send_nodeinfo(host, &self.qdevice.node).is_err();
         }
-        if self.pending.local || self.pending.qdevice {
+        if self.pending.is_any() {
             host.arm(TIMER_RETRY, RETRY_DELAY);
         }
     }
@@ -157,7 +171,7 @@ impl Service for Votequorum {
     }
 
     fn requests(&self) -> &'static [FlowControl] {
-        &[FlowControl::NotRequired; 10]
+        &[FlowControl::NotRequired; 12]
     }
 
     fn messages(&self) -> u16 {
@@ -183,6 +197,7 @@ impl Service for Votequorum {
 
     fn disconnected(&mut self, _host: &mut dyn Host, conn: ConnId) {
         self.trackers.remove(&conn);
+        self.extra_infos.remove_tracker(conn);
         self.qdevice.client_disconnected(conn);
     }
 
@@ -212,9 +227,10 @@ impl Service for Votequorum {
 
     fn sync_process(&mut self, host: &mut dyn Host) -> SyncStep {
         if !self.sync_sent {
-            self.pending = PendingMulticasts { local: true, qdevice: true };
+            let extra_info = self.pending.extra_info || self.extra_infos.has(host.nodeid());
+            self.pending = PendingMulticasts { local: true, extra_info, qdevice: true };
             self.send_pending(host);
-            if self.pending.local || self.pending.qdevice || self.announce_qdevice(host).is_err() {
+            if self.pending.is_any() || self.announce_qdevice(host).is_err() {
                 return SyncStep::Again;
             }
             self.notify_nodelist(host);

@@ -2,11 +2,12 @@
 
 use crate::service::{Host, StateDirectory, log};
 use crate::votequorum::exec::flags;
+use crate::votequorum::extra_info::ExtraInfos;
 use crate::votequorum::nodes::{Node, NodeState, Nodes};
 use crate::votequorum::votes::TieBreaker;
 use core_corosync_config::map::Value;
 use core_corosync_messages::votequorum::{NameField, QDEVICE_NODEID, QDEVICE_SYNC_TIMEOUT, decode_name};
-use core_types::{ConnId, CsError, NodeId, RingId};
+use core_types::{ConnId, CorosyncRelease, CsError, NodeId, RingId};
 use std::collections::BTreeMap;
 
 /// The subsystem of this service in the log.
@@ -24,6 +25,8 @@ pub struct Votequorum {
     pub(crate) settings: Settings,
     pub(crate) nodes: Nodes,
     pub(crate) qdevice: Qdevice,
+    pub(crate) extra_infos: ExtraInfos,
+    pub(crate) release: CorosyncRelease,
     /// The number of votes needed for quorum.
     pub(crate) needed: u32,
     pub(crate) quorate: bool,
@@ -56,6 +59,8 @@ impl Votequorum {
             settings: Settings::default(),
             nodes: Nodes::new(NodeId(0)),
             qdevice: Qdevice::default(),
+            extra_infos: ExtraInfos::default(),
+            release: CorosyncRelease::OLDEST,
             needed: 0,
             quorate: false,
             is_waiting_for_all: false,
@@ -71,6 +76,12 @@ impl Votequorum {
             pending: PendingMulticasts::default(),
             trackers: BTreeMap::new(),
         }
+    }
+
+    /// Makes the service behave as a later release than the oldest.
+    #[must_use]
+    pub fn for_release(self, release: CorosyncRelease) -> Self {
+        Votequorum { release, ..self }
     }
 }
 
@@ -113,7 +124,15 @@ impl Default for Settings {
 #[derive(Debug, Default)]
 pub(crate) struct PendingMulticasts {
     pub(crate) local: bool,
+    pub(crate) extra_info: bool,
     pub(crate) qdevice: bool,
+}
+
+impl PendingMulticasts {
+    /// Returns whether any of them waits.
+    pub(crate) fn is_any(&self) -> bool {
+        self.local || self.extra_info || self.qdevice
+    }
 }
 
 /// The quorum device as the local node knows it.

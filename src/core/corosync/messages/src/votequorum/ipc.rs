@@ -28,6 +28,10 @@ pub mod request {
     pub const QDEVICE_POLL: u32 = 8;
     /// [`super::MasterWinsRequest`].
     pub const QDEVICE_MASTER_WINS: u32 = 9;
+    /// See [`crate::votequorum::extra_info::encode_request`].
+    pub const SET_EXTRA_INFO: u32 = 10;
+    /// [`super::NumberRequest`]: the node.
+    pub const GET_EXTRA_INFO: u32 = 11;
 }
 
 /// Replies and events (`res_votequorum_types`).
@@ -42,6 +46,10 @@ pub mod response {
     pub const EXPECTED_VOTES: i32 = 4;
     /// The event [`super::NodelistEvent`].
     pub const NODELIST: i32 = 5;
+    /// See [`crate::votequorum::extra_info::encode_reply`].
+    pub const GET_EXTRA_INFO: i32 = 6;
+    /// The event [`crate::votequorum::extra_info::ExtraInfoEvent`].
+    pub const EXTRA_INFO: i32 = 7;
 }
 
 /// Flags in [`InfoReply::flags`] (`VOTEQUORUM_INFO_*`).
@@ -66,6 +74,8 @@ pub mod info {
     pub const QDEVICE_CAST_VOTE: u32 = 256;
     /// A partition with the vote of the node's device has quorum.
     pub const QDEVICE_MASTER_WINS: u32 = 512;
+    /// The node's device has set extra information.
+    pub const QDEVICE_HAS_EXTRA_INFO: u32 = 1024;
 }
 
 /// Returns the header of a request whose structure is `T`.

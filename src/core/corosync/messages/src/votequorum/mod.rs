@@ -1,6 +1,7 @@
 //! Defines votequorum's messages with clients (`ipc_votequorum.h`).
 //! Their layout is that of x86-64. Private fields are C padding: written as zero, never read.
 
+pub mod extra_info;
 pub mod ipc;
 
 /// The name of the socket for clients.
@@ -14,6 +15,9 @@ pub const QDEVICE_SYNC_TIMEOUT: u32 = 30_000;
 
 /// Size of a quorum device's name in bytes, including its NUL (`VOTEQUORUM_QDEVICE_MAX_NAME_LEN`).
 pub const QDEVICE_NAME_MAX: usize = 255;
+
+/// Maximum length of a quorum device's extra information, in bytes (`VOTEQUORUM_QDEVICE_EXTRA_NODEINFO_MAXSIZE`).
+pub const EXTRA_INFO_MAX: usize = 4096;
 
 /// A quorum device's name in its fixed field.
 pub type NameField = [u8; QDEVICE_NAME_MAX];

@@ -564,6 +564,9 @@ impl Srp {
     /// Sends the stored token, if any, to the next member. In a ring of one, queues it for this node itself.
     fn send_stored_token(&mut self) {
         let Some(frame) = self.stored_token.clone() else { return };
+        if self.state != State::Commit {
+            self.stats.orf_token_tx += 1;
+        }
         if self.token_target == self.me {
             self.local.push_back(frame);
         } else {

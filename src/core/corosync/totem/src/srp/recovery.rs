@@ -106,7 +106,6 @@ impl Srp {
     /// Sends the new ring's first token. Only the representative does this.
     pub(super) fn originate_token(&mut self) {
         self.log(Level::Debug, "Sending initial ORF token".to_owned());
-        self.stats.orf_token_tx += 1;
         self.set_retrans_flg = !self.retrans.is_empty();
         let token = Token {
             aru: u32::MAX,

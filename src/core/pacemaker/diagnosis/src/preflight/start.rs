@@ -15,7 +15,7 @@ use core_messages::departure::Safeguards;
 use core_scheduler::{Settings, schedule};
 use core_secrets::cut_at_corosync_key;
 use core_status::Status;
-use core_types::{COROSYNC_VERSION, Release, UnknownRelease};
+use core_types::{CorosyncRelease, Release, UnknownRelease};
 use core_xml::compare_versions;
 
 /// How the daemons' warnings about a setting without effect begin.
@@ -41,16 +41,23 @@ pub fn judge_release(installed: &Result<Release, UnknownRelease>, settings: &Var
     refusal(text, "Remove the variable from Pacemaker's settings")
 }
 
-/// Judges the installed version of Corosync, such as `3.1.9`.
+/// Returns the release that Systole's Corosync would behave as, and why it is refused. `banner` is the output of `corosync -v`, or
+/// empty if there is none.
 #[must_use]
-pub fn judge_corosync_version(version: &str) -> Option<Finding> {
-    let (series, _) = COROSYNC_VERSION.rsplit_once('.')?;
-    if version.starts_with(&format!("{series}.")) && compare_versions(version, COROSYNC_VERSION).is_ge() {
-        return None;
+pub fn judge_corosync_release(banner: &str, settings: &Variables) -> (CorosyncRelease, Option<Finding>) {
+    let refusal = |text: String, advice| Some(Finding::new(Critical, "release", "corosync", text).advise(advice));
+    let name = CorosyncRelease::VARIABLE;
+
+    match (CorosyncRelease::select(settings.get(name), Some(banner), false), CorosyncRelease::from_banner(banner)) {
+        (Err(reason), _) => (
+            CorosyncRelease::OLDEST,
+            refusal(format!("{name}: {reason}"), "Remove the variable from Corosync's settings"),
+        ),
+        (Ok(release), Err(reason)) if !banner.is_empty() => {
+            (release, refusal(reason.to_string(), "Change to one of these releases first"))
+        }
+        (Ok(release), _) => (release, None),
     }
-    let text =
-        format!("Systole does not know Corosync {version}; it can replace {COROSYNC_VERSION} and later {series}");
-    Some(Finding::new(Critical, "release", "corosync", text).advise("Change to one of these releases first"))
 }
 
 /// Judges what Corosync has said about a file: its warnings, or why it does not start.

@@ -10,9 +10,9 @@ use crate::{
     },
 };
 use core_cib_model::values::is_true;
-use core_corosync_config::{Section, read_sections};
+use core_corosync_config::{Section, is_encrypted_by_default, read_sections};
 use core_fencer::Coverage;
-use core_types::paths;
+use core_types::{CorosyncRelease, paths};
 
 /// The files with the environment of Pacemaker's daemons.
 pub const PACEMAKER_SETTINGS: [&str; 2] = ["/etc/default/pacemaker", "/etc/sysconfig/pacemaker"];
@@ -75,6 +75,13 @@ fn fingerprint_settings(mut sections: Vec<Section>) -> String {
     fingerprint(content.as_bytes())
 }
 
+fn read_corosync_release(site: Site<'_>) -> CorosyncRelease {
+    let variable = read_variable(site, &paths::COROSYNC_SETTINGS, CorosyncRelease::VARIABLE);
+    let record = site.host.read(paths::COROSYNC_RECORD).and_then(|bytes| String::from_utf8(bytes).ok());
+    let is_kept_off = site.host.read(paths::COROSYNC_KEEP_UNENCRYPTED).is_some();
+    CorosyncRelease::select(variable.as_deref(), record.as_deref(), is_kept_off).unwrap_or(CorosyncRelease::OLDEST)
+}
+
 fn read_corosync(site: Site<'_>, report: &mut NodeReport) {
     let content = site.host.read(paths::COROSYNC_CONFIG).unwrap_or_default();
     let sections = match read_sections(paths::COROSYNC_CONFIG, &content) {
@@ -91,7 +98,8 @@ fn read_corosync(site: Site<'_>, report: &mut NodeReport) {
     let fact = if content.is_empty() { "missing".to_owned() } else { fingerprint_settings(sections.clone()) };
     report.facts.insert("corosync.conf".to_owned(), fact);
 
-    let has_crypto = get("totem.crypto_hash").map_or(get("totem.secauth") == Some("on"), |hash| hash != "none");
+    let is_default_on = is_encrypted_by_default(read_corosync_release(site), get);
+    let has_crypto = get("totem.crypto_hash").map_or(is_default_on, |hash| hash != "none");
     if has_crypto && get("totem.key").is_none() {
         report
             .facts

@@ -68,8 +68,11 @@ fn a_missing_symbol_counts_where_its_library_is_replaced() {
 
 #[test]
 fn only_corosync_3_1_from_7_on_can_be_replaced() {
-    let is_refused = |version| start::judge_corosync_version(version).is_some();
-    assert_eq!(["3.1.6", "3.1.7", "3.1.10", "3.2.0"].map(is_refused), [true, false, false, true]);
+    let is_refused = |version| {
+        let banner = format!("Corosync Cluster Engine, version '{version}'");
+        start::judge_corosync_release(&banner, &core_diagnosis::Variables::parse([""])).1.is_some()
+    };
+    assert_eq!(["3.1.6", "3.1.7", "3.1.10", "3.2.0", "3.3.0"].map(is_refused), [true, false, false, false, true]);
 }
 
 #[test]
