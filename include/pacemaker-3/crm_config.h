@@ -5,7 +5,25 @@
 #ifndef PACEMAKER_CRM_CONFIG_H_DEFINED
 #define PACEMAKER_CRM_CONFIG_H_DEFINED
 
+/*
+ * These headers have the names of all releases from 3.0.0 to 3.0.4. Where releases disagree about a value or a type, this number
+ * selects one: 30004 stands for 3.0.4.
+ */
+#ifndef SYSTOLE_PACEMAKER_API
+#define SYSTOLE_PACEMAKER_API 30000
+#endif
+
+#if SYSTOLE_PACEMAKER_API >= 30004
+#define PACEMAKER_VERSION "3.0.4"
+#elif SYSTOLE_PACEMAKER_API >= 30003
+#define PACEMAKER_VERSION "3.0.3"
+#elif SYSTOLE_PACEMAKER_API >= 30002
+#define PACEMAKER_VERSION "3.0.2"
+#elif SYSTOLE_PACEMAKER_API >= 30001
+#define PACEMAKER_VERSION "3.0.1"
+#else
 #define PACEMAKER_VERSION "3.0.0"
+#endif
 #define BUILD_VERSION "3.0.0"
 
 /* The account of the daemons that do not run as root. Members of the group may connect to all daemons. */

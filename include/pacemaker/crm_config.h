@@ -5,7 +5,29 @@
 #ifndef PACEMAKER_CRM_CONFIG_H_DEFINED
 #define PACEMAKER_CRM_CONFIG_H_DEFINED
 
+/*
+ * These headers have the names of all releases from 2.1.5 to 2.1.11. Where releases disagree about a value or a type, this number
+ * selects one: 20111 stands for 2.1.11.
+ */
+#ifndef SYSTOLE_PACEMAKER_API
+#define SYSTOLE_PACEMAKER_API 20105
+#endif
+
+#if SYSTOLE_PACEMAKER_API >= 20111
+#define PACEMAKER_VERSION "2.1.11"
+#elif SYSTOLE_PACEMAKER_API >= 20110
+#define PACEMAKER_VERSION "2.1.10"
+#elif SYSTOLE_PACEMAKER_API >= 20109
+#define PACEMAKER_VERSION "2.1.9"
+#elif SYSTOLE_PACEMAKER_API >= 20108
+#define PACEMAKER_VERSION "2.1.8"
+#elif SYSTOLE_PACEMAKER_API >= 20107
+#define PACEMAKER_VERSION "2.1.7"
+#elif SYSTOLE_PACEMAKER_API >= 20106
+#define PACEMAKER_VERSION "2.1.6"
+#else
 #define PACEMAKER_VERSION "2.1.5"
+#endif
 #define BUILD_VERSION "a3f44794f94"
 
 /* The account of the daemons that do not run as root. Members of the group may connect to all daemons. */

@@ -26,12 +26,25 @@ extern "C" {
 int pcmk_status(xmlNodePtr *xml);
 
 /* Lists the configured nodes. `node_types` is NULL, "all", or a comma-separated list of "cluster", "guest" and "remote". */
-int pcmk_list_nodes(xmlNodePtr *xml, char *node_types);
+int pcmk_list_nodes(xmlNodePtr *xml, const char *node_types);
 
 /* Report the state of a node's controller (NULL for the DC's), the DC's name, and pacemakerd's state. A timeout of 0 means 30 s. */
-int pcmk_controller_status(xmlNodePtr *xml, char *dest_node, unsigned int message_timeout_ms);
+int pcmk_controller_status(xmlNodePtr *xml, const char *dest_node, unsigned int message_timeout_ms);
 int pcmk_designated_controller(xmlNodePtr *xml, unsigned int message_timeout_ms);
 int pcmk_pacemakerd_status(xmlNodePtr *xml, const char *ipc_name, unsigned int message_timeout_ms);
+
+/*
+ * Asks the controller about the node `*node_id`, or about the local one for NULL and 0. Fills each place that is not NULL; free the
+ * strings with free(3). The report has the answer only with `show_output`.
+ */
+int pcmk_query_node_info(xmlNodePtr *xml, uint32_t *node_id, char **node_name, char **uuid, char **state, bool *have_quorum,
+	bool *is_remote, bool show_output, unsigned int message_timeout_ms);
+
+/* Does the same for the name only. */
+static inline int pcmk_query_node_name(xmlNodePtr *xml, uint32_t node_id, char **node_name, unsigned int message_timeout_ms)
+{
+	return pcmk_query_node_info(xml, &node_id, node_name, NULL, NULL, NULL, NULL, false, message_timeout_ms);
+}
 
 /* Options of pcmk_simulate(). */
 enum pcmk_sim_flags {
@@ -70,11 +83,15 @@ void pcmk_free_injections(pcmk_injections_t *injections);
  *
  * The strings may be NULL. All three files are written: the CIB after the events, and the transition as XML and for dot(1).
  */
-int pcmk_simulate(xmlNodePtr *xml, pe_working_set_t *data_set, pcmk_injections_t *injections, unsigned int flags,
-	unsigned int section_opts, char *use_date, char *input_file, char *graph_file, char *dot_file);
+int pcmk_simulate(xmlNodePtr *xml, pe_working_set_t *data_set, const pcmk_injections_t *injections, unsigned int flags,
+	unsigned int section_opts, const char *use_date, const char *input_file, const char *graph_file, const char *dot_file);
 
 /* Reports the digests of a primitive's parameters on a node. `overrides` is NULL, or has values in place of configured ones. */
-int pcmk_resource_digests(xmlNodePtr *xml, pe_resource_t *rsc, pe_node_t *node, GHashTable *overrides, pe_working_set_t *data_set);
+int pcmk_resource_digests(xmlNodePtr *xml, pe_resource_t *rsc, const pe_node_t *node, GHashTable *overrides);
+
+/* Programs for 2.1.7 and earlier also pass the working set, which is not needed. */
+#define pcmk_resource_digests(xml, rsc, node, ...) pcmk_resource_digests(xml, rsc, node, SYSTOLE_OVERRIDES(__VA_ARGS__, 0, 0))
+#define SYSTOLE_OVERRIDES(overrides, data_set, ...) ((void) (data_set), (GHashTable *) (overrides))
 
 /*
  * Checks rules with one date expression each. `rule_ids` ends with NULL. By default, `input` is the cluster's CIB and `date` is now.
@@ -101,6 +118,41 @@ enum pcmk_rc_disp_flags {
 /* Explain one result code, or all of a type. */
 int pcmk_show_result_code(xmlNodePtr *xml, int code, enum pcmk_result_type type, uint32_t flags);
 int pcmk_list_result_codes(xmlNodePtr *xml, enum pcmk_result_type type, uint32_t flags);
+
+/*
+ * Checks a CIB: XML text, a file, standard input for "-", or the cluster's for NULL. Errors and warnings give
+ * pcmk_rc_schema_validation. The report has violations of the schema, and the log has the other problems.
+ */
+int pcmk_verify(xmlNodePtr *xml, const char *cib_source);
+
+/* Removes a resource whose element is `rsc_type`, such as "group". Succeeds if there is none. */
+int pcmk_resource_delete(xmlNodePtr *xml, const char *rsc_id, const char *rsc_type);
+
+/* List this host's agent standards, and the agents of "STANDARD" or "STANDARD:PROVIDER". An empty list is an error. */
+int pcmk_list_standards(xmlNodePtr *xml);
+int pcmk_list_agents(xmlNodePtr *xml, char *agent_spec);
+
+/* List the OCF providers that have an agent. The first function lists all for NULL. */
+int pcmk_list_providers(xmlNodePtr *xml, const char *agent_spec);
+int pcmk_list_alternatives(xmlNodePtr *xml, const char *agent_spec);
+
+/* Describe options in the form of an agent's metadata. The lists are complete, whatever `all` is. */
+int pcmk_list_cluster_options(xmlNode **xml, bool all);
+int pcmk_list_fencing_params(xmlNode **xml, bool all);
+int pcmk_list_primitive_meta(xmlNode **xml, bool all);
+
+/* Report a ticket's summary, stored state and constraints, or those of all tickets for NULL. ENXIO means that there are none. */
+int pcmk_ticket_info(xmlNodePtr *xml, const char *ticket_id);
+int pcmk_ticket_state(xmlNodePtr *xml, const char *ticket_id);
+int pcmk_ticket_constraints(xmlNodePtr *xml, const char *ticket_id);
+
+/* Reports an attribute of a ticket, or else `attr_default`. Returns ENXIO if that is needed and NULL. */
+int pcmk_ticket_get_attr(xmlNodePtr *xml, const char *ticket_id, const char *attr_name, const char *attr_default);
+
+/* Change a ticket's state. Without `force`, they return EACCES for the attribute "granted" and for deleting a granted ticket. */
+int pcmk_ticket_set_attr(xmlNodePtr *xml, const char *ticket_id, GHashTable *attr_set, bool force);
+int pcmk_ticket_remove_attr(xmlNodePtr *xml, const char *ticket_id, GList *attr_delete, bool force);
+int pcmk_ticket_delete(xmlNodePtr *xml, const char *ticket_id, bool force);
 
 #ifdef __cplusplus
 }

@@ -16,6 +16,7 @@
 #include <crm/cib/util.h>
 #include <crm/common/ipc.h>
 #include <crm/common/xml.h>
+#include <crm_config.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -23,8 +24,12 @@ extern "C" {
 
 #define CIB_FEATURE_SET "2.0"
 
-/* The name that pacemaker 3.0.0 defines. It is that of the older library: this one is libcib.so.54. */
+/* The library's name for dlopen(3). Upstream's 3.0.0 defines that of the older library. */
+#if SYSTOLE_PACEMAKER_API >= 30001
+#define CIB_LIBRARY "libcib.so.54"
+#else
 #define CIB_LIBRARY "libcib.so.27"
+#endif
 
 /*
  * Creates a connection to the CIB that the environment selects. That is the shadow copy CIB_shadow, else the file CIB_file, else

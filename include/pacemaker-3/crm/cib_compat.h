@@ -5,6 +5,8 @@
 #ifndef PACEMAKER_CRM_CIB_COMPAT_H_DEFINED
 #define PACEMAKER_CRM_CIB_COMPAT_H_DEFINED
 
+#include <crm/cib.h>
+
 #ifdef __cplusplus
 extern "C" {
 #endif

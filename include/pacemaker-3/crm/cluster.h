@@ -3,12 +3,14 @@
  * libcrmcluster: a connection to corosync's process groups (CPG).
  *
  * A program joins the group that has its name (crm_system_name). Its callbacks run in GLib's default main loop. Only one thread at a
- * time may use the library. Include crm_config.h first: it defines SUPPORT_COROSYNC.
+ * time may use the library.
  */
 #ifndef PACEMAKER_CRM_CLUSTER_H_DEFINED
 #define PACEMAKER_CRM_CLUSTER_H_DEFINED
 
 #include <glib.h>
+
+#include <crm_config.h>
 
 #if SUPPORT_COROSYNC
 #include <corosync/cpg.h>

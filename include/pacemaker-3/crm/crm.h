@@ -27,7 +27,13 @@ extern "C" {
 #endif
 
 /* The version of the messages between nodes, and of what the CIB may contain. */
+#if SYSTOLE_PACEMAKER_API >= 30002
+#define CRM_FEATURE_SET "3.20.5"
+#elif SYSTOLE_PACEMAKER_API >= 30001
+#define CRM_FEATURE_SET "3.20.1"
+#else
 #define CRM_FEATURE_SET "3.20.0"
+#endif
 
 /* Room for the name of a node, in bytes. */
 #define MAX_NAME 256

@@ -11,6 +11,7 @@
 #include <glib.h>
 #include <stdbool.h>
 
+#include <crm/lrmd_compat.h>
 #include <crm/lrmd_events.h>
 #include <crm/services.h>
 #include <crm_config.h>
@@ -32,9 +33,6 @@ typedef struct lrmd_key_value_s {
 /* The client's protocol version, and the major version that both ends must have. */
 #define LRMD_PROTOCOL_VERSION "1.2"
 #define LRMD_COMPATIBLE_PROTOCOL "1"
-
-/* Whether a peer with this protocol version can transfer schemas. */
-#define LRMD_SUPPORTS_SCHEMA_XFER(x) (compare_version("1.2", (x)) <= 0)
 
 /* Remote executors: the location of the TLS key, the port, and the client's TLS identity. */
 #define DEFAULT_REMOTE_KEY_LOCATION PACEMAKER_CONFIG_DIR "/authkey"

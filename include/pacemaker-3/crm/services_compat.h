@@ -6,6 +6,7 @@
 #define PACEMAKER_CRM_SERVICES_COMPAT_H_DEFINED
 
 #include <crm/common/results.h>
+#include <crm/services.h>
 
 #ifdef __cplusplus
 extern "C" {

@@ -16,6 +16,8 @@
 #include <stdint.h>
 #include <time.h>
 
+#include <crm_config.h>
+
 #ifdef __cplusplus
 extern "C" {
 #endif
@@ -312,8 +314,12 @@ int stonith_api_kick(uint32_t nodeid, const char *uname, int timeout, bool off);
  */
 time_t stonith_api_time(uint32_t nodeid, const char *uname, bool in_progress);
 
-/* The name that pacemaker 3.0.0 defines. It is that of the older library, so the following functions do not use it. */
+/* The library's name for dlopen(3). Upstream's 3.0.0 defines that of the older library. */
+#if SYSTOLE_PACEMAKER_API >= 30001
+#define STONITH_LIBRARY "libstonithd.so.56"
+#else
 #define STONITH_LIBRARY "libstonithd.so.26"
+#endif
 
 typedef int (*st_api_kick_fn)(int nodeid, const char *uname, int timeout, bool off);
 typedef time_t (*st_api_time_fn)(int nodeid, const char *uname, bool in_progress);

@@ -3,7 +3,7 @@
  * libcrmcluster: a connection to corosync's process groups (CPG), messages, and the nodes that a process knows.
  *
  * A program joins the group that has its name (crm_system_name). Its callbacks run in GLib's default main loop. Only one thread at a
- * time may use the library. Include crm_config.h first: it defines SUPPORT_COROSYNC.
+ * time may use the library.
  */
 #ifndef PACEMAKER_CRM_CLUSTER_H_DEFINED
 #define PACEMAKER_CRM_CLUSTER_H_DEFINED
@@ -40,6 +40,15 @@ gboolean is_corosync_cluster(void);
 /* Returns a layer's name. */
 const char *name_for_cluster_type(enum cluster_type_e type);
 
+/* Their names in 2.1.8 and later, with the same functions. */
+enum pcmk_cluster_layer {
+	pcmk_cluster_layer_unknown = 1,
+	pcmk_cluster_layer_invalid = 2,
+	pcmk_cluster_layer_corosync = 32,
+};
+enum pcmk_cluster_layer pcmk_get_cluster_layer(void);
+const char *pcmk_cluster_layer_text(enum pcmk_cluster_layer layer);
+
 /* Returns the name of a node in corosync's list for free(3), or NULL. 0 is the local node, whose default is the host's name. */
 char *get_node_name(uint32_t nodeid);
 
@@ -63,6 +72,7 @@ typedef struct crm_cluster_s {
 	cpg_handle_t cpg_handle;
 #endif
 } crm_cluster_t;
+typedef struct crm_cluster_s pcmk_cluster_t;
 
 /* Joins the group, and returns whether it could. */
 gboolean crm_cluster_connect(crm_cluster_t *cluster);
@@ -70,12 +80,30 @@ gboolean crm_cluster_connect(crm_cluster_t *cluster);
 /* Leaves the group, and frees all nodes. The main loop then calls `destroy`, unless the caller connects again before. */
 void crm_cluster_disconnect(crm_cluster_t *cluster);
 
+/* Create a connection that is not connected yet, and free it. */
+pcmk_cluster_t *pcmk_cluster_new(void);
+void pcmk_cluster_free(pcmk_cluster_t *cluster);
+
+/* Sets the function that is called with the connection when that has ended. It may connect again. Returns a standard code. */
+int pcmk_cluster_set_destroy_fn(pcmk_cluster_t *cluster, void (*fn)(gpointer));
+
+#if SUPPORT_COROSYNC
+/* Set the callbacks for messages and for changes of the group, from the next connection on. Return a standard code. */
+int pcmk_cpg_set_deliver_fn(pcmk_cluster_t *cluster, cpg_deliver_fn_t fn);
+int pcmk_cpg_set_confchg_fn(pcmk_cluster_t *cluster, cpg_confchg_fn_t fn);
+#endif
+
+/* Join and leave the group. Return a standard code. */
+int pcmk_cluster_connect(pcmk_cluster_t *cluster);
+int pcmk_cluster_disconnect(pcmk_cluster_t *cluster);
+
 /* The states of a node. */
 #define CRM_NODE_MEMBER "member"
 #define CRM_NODE_LOST "lost"
 
 /* The progress of a controller that joins the DC. */
 enum crm_join_phase {
+	crm_join_nack_quiet = -2,
 	crm_join_nack = -1,
 	crm_join_none = 0,
 	crm_join_welcomed = 1,
@@ -87,16 +115,16 @@ enum crm_join_phase {
 /* Returns a phase's name. */
 static inline const char *crm_join_phase_str(enum crm_join_phase phase)
 {
-	static const char *const names[] = { "nack", "none", "welcomed", "integrated", "finalized", "confirmed" };
+	static const char *const names[] = { "nack_quiet", "nack", "none", "welcomed", "integrated", "finalized", "confirmed" };
 
-	return (phase < crm_join_nack || phase > crm_join_confirmed) ? "invalid" : names[phase - crm_join_nack];
+	return (phase < crm_join_nack_quiet || phase > crm_join_confirmed) ? "invalid" : names[phase - crm_join_nack_quiet];
 }
 
 /* The flags of a node. */
 enum crm_node_flags {
 	crm_remote_node = 0x01,
 	/* Only used during crm_remote_peer_cache_refresh(). */
-	crm_node_dirty = 0x10,
+	crm_node_dirty = SYSTOLE_PACEMAKER_API >= 20108 ? 0x02 : 0x10,
 };
 
 /* A node. It belongs to one of the tables below, which frees it and its strings with free(3). Unknown strings are NULL. */
@@ -117,6 +145,11 @@ typedef struct crm_peer_node_s {
 	/* For the program's own use. */
 	enum crm_join_phase join;
 	char *expected;
+	time_t peer_lost;
+	char *conn_host;
+	/* Since when its state is "member", and since when it has a process in the group, or 0. */
+	time_t when_member;
+	time_t when_online;
 } crm_node_t;
 
 /* The cluster's nodes with arbitrary keys, and the remote nodes by name. NULL before crm_peer_init(). */
@@ -208,7 +241,7 @@ enum crm_ais_msg_types {
 enum crm_ais_msg_types text2msg_type(const char *text);
 
 /* Queues XML for a node, or for all if `node` is NULL. All messages are ordered. */
-gboolean send_cluster_message(crm_node_t *node, enum crm_ais_msg_types service, xmlNode *data, gboolean ordered);
+gboolean send_cluster_message(const crm_node_t *node, enum crm_ais_msg_types service, const xmlNode *data, gboolean ordered);
 
 #if SUPPORT_COROSYNC
 /* Does the same for any text. */
@@ -216,7 +249,7 @@ gboolean send_cluster_text(
 	enum crm_ais_msg_class msg_class,
 	const char *data,
 	gboolean local,
-	crm_node_t *node,
+	const crm_node_t *node,
 	enum crm_ais_msg_types dest);
 
 /*

@@ -14,6 +14,7 @@
 #include <glib.h>
 #include <libxml/tree.h>
 
+#include <crm/common/options.h>
 #include <crm_config.h>
 
 #ifdef __cplusplus
@@ -26,7 +27,17 @@ extern "C" {
 #endif
 
 /* The version of the messages between nodes, and of what the CIB may contain. */
+#if SYSTOLE_PACEMAKER_API >= 20109
+#define CRM_FEATURE_SET "3.19.6"
+#elif SYSTOLE_PACEMAKER_API >= 20108
+#define CRM_FEATURE_SET "3.19.5"
+#elif SYSTOLE_PACEMAKER_API >= 20107
+#define CRM_FEATURE_SET "3.19.0"
+#elif SYSTOLE_PACEMAKER_API >= 20106
+#define CRM_FEATURE_SET "3.17.4"
+#else
 #define CRM_FEATURE_SET "3.16.1"
+#endif
 
 /* Room for the name of a node, in bytes. */
 #define MAX_NAME 256

@@ -7,6 +7,8 @@
 
 #include <glib.h>
 
+#include <crm/crm.h>
+
 typedef GList *GListPtr;
 
 /* Nothing in the library uses these. */

@@ -11,6 +11,7 @@
 #include <glib.h>
 #include <stdbool.h>
 
+#include <crm/lrmd_events.h>
 #include <crm/services.h>
 #include <crm_config.h>
 
@@ -29,8 +30,18 @@ typedef struct lrmd_key_value_s {
 } lrmd_key_value_t;
 
 /* The client's protocol version, and the oldest version that an executor accepts. */
+#if SYSTOLE_PACEMAKER_API >= 20108
+#define LRMD_PROTOCOL_VERSION "1.2"
+#else
 #define LRMD_PROTOCOL_VERSION "1.1"
+#endif
 #define LRMD_MIN_PROTOCOL_VERSION "1.0"
+
+/* The major version that both ends must have. */
+#define LRMD_COMPATIBLE_PROTOCOL "1"
+
+/* Whether a peer with this protocol version can transfer schemas. */
+#define LRMD_SUPPORTS_SCHEMA_XFER(x) (compare_version("1.2", (x)) <= 0)
 
 /* Remote executors: the locations of the TLS key, the port, and the client's TLS identity. */
 #define DEFAULT_REMOTE_KEY_LOCATION PACEMAKER_CONFIG_DIR "/authkey"
@@ -159,63 +170,6 @@ enum lrmd_call_options {
 	/* For recurring actions, only results that differ from the previous one are reported. */
 	lrmd_opt_notify_changes_only = (1 << 2),
 };
-
-/* The type of an event. */
-enum lrmd_callback_event {
-	lrmd_event_register,
-	lrmd_event_unregister,
-	lrmd_event_exec_complete,
-	lrmd_event_disconnect,
-	lrmd_event_connect,
-	lrmd_event_poke,
-	lrmd_event_new_client,
-};
-
-/* An event. Its strings are valid as long as the event; those of a copy are freed with it. */
-typedef struct lrmd_event_data_s {
-	enum lrmd_callback_event type;
-	const char *rsc_id;
-	const char *op_type;
-	/* The user data of exec(). */
-	const char *user_data;
-	/* The call id that exec() returned. */
-	int call_id;
-	/* Milliseconds, as are the next two fields. */
-	int timeout;
-	guint interval_ms;
-	int start_delay;
-	/* Whether the resource was unregistered meanwhile. */
-	int rsc_deleted;
-	/* The agent's result as an OCF exit status. */
-	enum ocf_exitcode rc;
-	/* The execution status, an `enum pcmk_exec_status`. */
-	int op_status;
-	/* The agent's standard error, or else its standard output. */
-	const char *output;
-	/* The times of the start and of the last change of the result, in seconds since 1970. */
-	unsigned int t_run;
-	unsigned int t_rcchange;
-	/* The run time, and the waiting time before, in milliseconds. */
-	unsigned int exec_time;
-	unsigned int queue_time;
-	/* For connections: 0 or an error. */
-	int connection_rc;
-	/* The action's parameters: a GHashTable of strings. */
-	void *params;
-	/* The remote node's name, if the executor is a remote one. */
-	const char *remote_nodename;
-	/* The agent's reason for its result. */
-	const char *exit_reason;
-} lrmd_event_data_t;
-
-/* Creates an event for a finished action, with copies of the strings. Null strings stay null. Free it with lrmd_free_event(). */
-lrmd_event_data_t *lrmd_new_event(const char *rsc_id, const char *task, guint interval_ms);
-
-/* Copies an event with its strings and parameters. Free the copy with lrmd_free_event(). */
-lrmd_event_data_t *lrmd_copy_event(lrmd_event_data_t *event);
-
-/* Frees an event of lrmd_new_event() or lrmd_copy_event(), with its strings and parameters. Does nothing for null. */
-void lrmd_free_event(lrmd_event_data_t *event);
 
 /* The description of a resource. */
 typedef struct lrmd_rsc_info_s {

@@ -4,6 +4,7 @@
 #define PACEMAKER_CRM_MSG_XML_COMPAT_H_DEFINED
 
 #include <crm/common/agents.h>
+#include <crm/msg_xml.h>
 
 /* Parameters for one version of an agent, which have no effect. */
 #define XML_ATTR_RA_VERSION "ra-version"

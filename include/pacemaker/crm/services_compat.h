@@ -7,6 +7,7 @@
 
 #include <glib.h>
 
+#include <crm/common/actions.h>
 #include <crm/common/results.h>
 #include <crm/services.h>
 

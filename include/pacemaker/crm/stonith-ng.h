@@ -36,7 +36,8 @@ enum stonith_call_options {
 	st_opt_none = 0x0,
 	st_opt_verbose = 0x1,
 	/* The target may run the fence device itself. */
-	st_opt_allow_suicide = 0x2,
+	st_opt_allow_self_fencing = 0x2,
+	st_opt_allow_suicide = st_opt_allow_self_fencing,
 	/* A person confirms that the target is off. */
 	st_opt_manual_ack = 0x8,
 	st_opt_discard_reply = 0x10,

@@ -84,7 +84,7 @@ gboolean decode_transition_magic(
 int rsc_op_expected_rc(const lrmd_event_data_t *event);
 
 /* Returns whether an operation has failed. Pending and cancelled ones have not. */
-gboolean did_rsc_op_fail(lrmd_event_data_t *event, int target_rc);
+gboolean did_rsc_op_fail(const lrmd_event_data_t *event, int target_rc);
 
 /* Returns whether an operation's entry in the history needs the agent's metadata. One argument may be NULL, for any. */
 bool crm_op_needs_metadata(const char *rsc_class, const char *op);

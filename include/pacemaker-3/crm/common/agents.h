@@ -74,7 +74,6 @@ bool pcmk_stonith_param(const char *param);
 #endif
 
 /* Names that 3.0.1 and 3.0.2 added. */
-#ifndef SYSTOLE_ONLY_3_0_0
 #define PCMK_FENCING_ACTION_LIMIT "pcmk_action_limit"
 #define PCMK_FENCING_DELAY_BASE "pcmk_delay_base"
 #define PCMK_FENCING_DELAY_MAX "pcmk_delay_max"
@@ -83,6 +82,5 @@ bool pcmk_stonith_param(const char *param);
 #define PCMK_FENCING_HOST_LIST "pcmk_host_list"
 #define PCMK_FENCING_HOST_MAP "pcmk_host_map"
 #define PCMK_FENCING_PROVIDES "provides"
-#endif
 
 #endif

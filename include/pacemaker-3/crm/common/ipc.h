@@ -103,11 +103,9 @@ enum crm_ipc_flags {
 	crm_ipc_server_free = 0x20000,
 	crm_ipc_proxied_relay_response = 0x40000,
 
-#ifndef SYSTOLE_ONLY_3_0_0
 	/* Mark each part of a long message, and its last part. */
 	crm_ipc_multipart = 0x80000,
 	crm_ipc_multipart_end = 0x100000,
-#endif
 };
 
 typedef struct crm_ipc_s crm_ipc_t;

@@ -18,6 +18,8 @@
 #include <libxml/tree.h>
 #include <qb/qblog.h>
 
+#include <crm/common/results.h>
+
 #ifdef __cplusplus
 extern "C" {
 #endif

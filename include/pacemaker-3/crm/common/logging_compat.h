@@ -7,6 +7,8 @@
 
 #include <qb/qblog.h>
 
+#include <crm/common/logging.h>
+
 /* In a line, marks the start of details that syslog does not get. */
 #define CRM_XS QB_XS
 

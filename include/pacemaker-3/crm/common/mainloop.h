@@ -111,7 +111,10 @@ crm_ipc_t *mainloop_get_ipc_client(mainloop_io_t *client);
 /* Ends the connection, and removes its source. */
 void mainloop_del_ipc_client(mainloop_io_t *client);
 
-/* Start a server of libqb, by default with QB_LOOP_MED. PCMK_ipc_type overrides `type`. Return NULL on failure. */
+/*
+ * Start a server of libqb, by default with QB_LOOP_MED. Return NULL on failure.
+ * PCMK_ipc_type overrides `type`. From 3.0.4 on, both are ignored, and the server uses shared memory.
+ */
 qb_ipcs_service_t *mainloop_add_ipc_server(const char *name, enum qb_ipc_type type, struct qb_ipcs_service_handlers *callbacks);
 qb_ipcs_service_t *mainloop_add_ipc_server_with_prio(
 	const char *name,
@@ -125,25 +128,77 @@ void mainloop_del_ipc_server(qb_ipcs_service_t *server);
 enum mainloop_child_flags {
 	/* Kill only the child, and not the process group that it leads. */
 	mainloop_leave_pid_group = 0x01,
+	/* Only for the macros below. */
+	systole_child_has_pid = 0x4000,
+	systole_child_lacks_pid = 0x8000,
 };
+
+/* The callback for the end of a child, before 3.0.2 and from then on. `core` is always 0 before 3.0.4. */
+typedef void (*systole_child_pid_fn_t)(mainloop_child_t *p, pid_t pid, int core, int signo, int exitcode);
+typedef void (*pcmk__mainloop_child_exit_fn_t)(mainloop_child_t *p, int core, int signo, int exitcode);
+
+#if SYSTOLE_PACEMAKER_API >= 30002
+typedef pcmk__mainloop_child_exit_fn_t systole_child_fn_t;
+#else
+typedef systole_child_pid_fn_t systole_child_fn_t;
+#endif
 
 /*
  * Wait for a child process, and call `callback` when it has ended. The child is killed after `timeout` milliseconds, unless that
- * is 0. `core` is always 0. These functions take over SIGCHLD.
+ * is 0. These functions take over SIGCHLD.
+ *
+ * The library expects the callback of the host's release. Calls go through the macros below, which accept either type and name it in
+ * a flag. Upstream's library ignores that flag.
  */
-void mainloop_child_add(
-	pid_t pid,
-	int timeout,
-	const char *desc,
-	void *userdata,
-	void (*callback)(mainloop_child_t *p, pid_t pid, int core, int signo, int exitcode));
+void mainloop_child_add(pid_t pid, int timeout, const char *desc, void *userdata, systole_child_fn_t callback);
 void mainloop_child_add_with_flags(
 	pid_t pid,
 	int timeout,
 	const char *desc,
 	void *userdata,
 	enum mainloop_child_flags,
-	void (*callback)(mainloop_child_t *p, pid_t pid, int core, int signo, int exitcode));
+	systole_child_fn_t callback);
+
+static inline void systole_child_add_with_pid(
+	pid_t pid, int timeout, const char *desc, void *userdata, int flags, systole_child_pid_fn_t callback)
+{
+	mainloop_child_add_with_flags(pid, timeout, desc, userdata, (enum mainloop_child_flags) (flags | systole_child_has_pid),
+		(systole_child_fn_t) (void (*)(void)) callback);
+}
+
+static inline void systole_child_add_without_pid(
+	pid_t pid, int timeout, const char *desc, void *userdata, int flags, pcmk__mainloop_child_exit_fn_t callback)
+{
+	mainloop_child_add_with_flags(pid, timeout, desc, userdata, (enum mainloop_child_flags) (flags | systole_child_lacks_pid),
+		(systole_child_fn_t) (void (*)(void)) callback);
+}
+
+#ifdef __cplusplus
+extern "C++" {
+inline void systole_child_add(pid_t pid, int timeout, const char *desc, void *userdata, int flags, systole_child_pid_fn_t callback)
+{
+	systole_child_add_with_pid(pid, timeout, desc, userdata, flags, callback);
+}
+
+/* A template, so that a null callback selects the function above. */
+template <typename Unused = void>
+void systole_child_add(pid_t pid, int timeout, const char *desc, void *userdata, int flags, pcmk__mainloop_child_exit_fn_t callback)
+{
+	systole_child_add_without_pid(pid, timeout, desc, userdata, flags, callback);
+}
+}
+#define SYSTOLE_CHILD_ADD(...) systole_child_add
+#else
+#define SYSTOLE_CHILD_ADD(callback) \
+	(__extension__ _Generic((callback), \
+		pcmk__mainloop_child_exit_fn_t: systole_child_add_without_pid, \
+		default: systole_child_add_with_pid))
+#endif
+
+#define mainloop_child_add_with_flags(pid, timeout, desc, userdata, flags, ...) \
+	SYSTOLE_CHILD_ADD(__VA_ARGS__)(pid, timeout, desc, userdata, flags, __VA_ARGS__)
+#define mainloop_child_add(pid, timeout, desc, userdata, ...) \
+	mainloop_child_add_with_flags(pid, timeout, desc, userdata, 0, __VA_ARGS__)
 
 /* Kills such a child, waits for it, and calls its callback. Returns FALSE if the child is unknown or cannot be killed. */
 gboolean mainloop_child_kill(pid_t pid);

@@ -40,14 +40,12 @@ void hash2smartfield(gpointer key, gpointer value, gpointer user_data);
 /* Returns a new table with what hash2smartfield() has added to the child <attributes>. */
 GHashTable *xml2list(const xmlNode *parent);
 
-#ifndef SYSTOLE_ONLY_3_0_0
 /*
  * Adds the pairs in the children `element_name` of `xml` whose rules hold to a table, which must free its strings with free(3).
  * Existing entries take precedence, then the child `first_id`, then higher scores. `next_change` is as for pcmk_evaluate_rule().
  */
 void pcmk_unpack_nvpair_blocks(const xmlNode *xml, const char *element_name, const char *first_id,
 	const pcmk_rule_input_t *rule_input, GHashTable *values, crm_time_t *next_change);
-#endif
 
 /* Returns the name under which agents get a meta attribute, such as CRM_meta_on_fail. The caller frees it with free(3). */
 char *crm_meta_name(const char *field);

@@ -6,6 +6,9 @@
 #include <glib.h>
 #include <libxml/tree.h>
 
+#include <crm/common/nvpair.h>
+#include <crm/common/rules.h>
+
 #ifdef __cplusplus
 extern "C" {
 #endif

@@ -195,7 +195,6 @@
 #define PCMK_VALUE_YELLOW "yellow"
 
 /* Names that 3.0.1 and 3.0.2 added. */
-#ifndef SYSTOLE_ONLY_3_0_0
 #define PCMK_OPT_FENCE_REMOTE_WITHOUT_QUORUM "fence-remote-without-quorum"
 #define PCMK_OPT_FENCING_ACTION "fencing-action"
 #define PCMK_OPT_FENCING_ENABLED "fencing-enabled"
@@ -203,6 +202,5 @@
 #define PCMK_OPT_FENCING_REACTION "fencing-reaction"
 #define PCMK_OPT_FENCING_TIMEOUT "fencing-timeout"
 #define PCMK_OPT_FENCING_WATCHDOG_TIMEOUT "fencing-watchdog-timeout"
-#endif
 
 #endif

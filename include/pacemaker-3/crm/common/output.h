@@ -5,6 +5,8 @@
 #ifndef PACEMAKER_CRM_COMMON_OUTPUT_H_DEFINED
 #define PACEMAKER_CRM_COMMON_OUTPUT_H_DEFINED
 
+#include <stdint.h>
+
 /* The sections of a report. */
 typedef enum {
 	pcmk_section_stack = 1 << 0,

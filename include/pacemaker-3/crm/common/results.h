@@ -45,12 +45,10 @@ extern "C" {
 
 /* Standard codes other than errno values. pcmk_rc_str() describes them. */
 enum pcmk_rc_e {
-#ifndef SYSTOLE_ONLY_3_0_0
 	pcmk_rc_digest_mismatch = -1043,
 	pcmk_rc_cs_internal = -1042,
 	pcmk_rc_ipc_more = -1041,
 	pcmk_rc_no_dc = -1040,
-#endif
 	pcmk_rc_compression = -1039,
 	pcmk_rc_ns_resolution = -1038,
 	pcmk_rc_no_transaction = -1037,
@@ -157,9 +155,7 @@ typedef enum crm_exit_e {
 	CRM_EX_NOT_YET_IN_EFFECT = 111,
 	CRM_EX_INDETERMINATE = 112,
 	CRM_EX_UNSATISFIED = 113,
-#ifndef SYSTOLE_ONLY_3_0_0
 	CRM_EX_NO_DC = 114,
-#endif
 	CRM_EX_TIMEOUT = 124,
 	CRM_EX_DEGRADED = 190,
 	CRM_EX_DEGRADED_PROMOTED = 191,

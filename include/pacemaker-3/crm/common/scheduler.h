@@ -47,14 +47,12 @@ struct pcmk__scheduler {
     pcmk__scheduler_private_t *priv; /* belongs to the library */
 };
 
-#ifndef SYSTOLE_ONLY_3_0_0
 /* Returns an empty scheduler, or NULL if there is no memory. */
 pcmk_scheduler_t *pcmk_new_scheduler(void);
 
 /* Free a scheduler's CIB, nodes and resources. The second function also frees the scheduler. Both ignore NULL. */
 void pcmk_reset_scheduler(pcmk_scheduler_t *scheduler);
 void pcmk_free_scheduler(pcmk_scheduler_t *scheduler);
-#endif
 
 /* Sets the CIB for cluster_status(), which the scheduler then owns. Does not free an earlier one. Returns EINVAL for NULL. */
 int pcmk_set_scheduler_cib(pcmk_scheduler_t *scheduler, xmlNode *cib);

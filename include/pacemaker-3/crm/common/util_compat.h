@@ -8,6 +8,8 @@
 #include <glib.h>
 #include <stdbool.h>
 
+#include <crm/common/util.h>
+
 #ifdef __cplusplus
 extern "C" {
 #endif

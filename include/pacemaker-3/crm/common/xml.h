@@ -13,6 +13,7 @@
 #include <libxml/tree.h>
 #include <libxml/xpath.h>
 
+#include <crm/common/xml_element.h>
 #include <crm/crm.h>
 #include <crm/common/nvpair.h>
 #include <crm/common/schemas.h>
@@ -70,16 +71,16 @@ void xml_calculate_significant_changes(xmlNode *old_xml, xmlNode *new_xml);
  * before them. Format 0 selects the format for it. `config` gets whether the configuration changed. `manage_version` raises the
  * version of `target`.
  */
-xmlNode *xml_create_patchset(int format, xmlNode *source, xmlNode *target, bool *config, bool manage_version);
+xmlNode *xml_create_patchset(int format, const xmlNode *source, xmlNode *target, bool *config, bool manage_version);
 
 /* Adds the digest of `target` to a patchset, if `with_digest` is set or its format needs one. */
-void patchset_process_digest(xmlNode *patch, xmlNode *source, xmlNode *target, bool with_digest);
+void patchset_process_digest(xmlNode *patch, const xmlNode *source, const xmlNode *target, bool with_digest);
 
 /* Reads admin_epoch, epoch and num_updates after (`add`) and before (`del`) a patchset. Returns true for an unknown format. */
 bool xml_patch_versions(const xmlNode *patchset, int add[3], int del[3]);
 
 /* Changes a CIB in place. Returns 0, or a negative errno or pcmk_err_ number. The CIB must then be read again. */
-int xml_apply_patchset(xmlNode *xml, xmlNode *patchset, bool check_version);
+int xml_apply_patchset(xmlNode *xml, const xmlNode *patchset, bool check_version);
 
 #ifdef __cplusplus
 }

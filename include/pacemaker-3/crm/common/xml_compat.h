@@ -7,6 +7,7 @@
 #include <libxml/tree.h>
 
 #include <crm/common/nvpair.h>
+#include <crm/common/xml.h>
 #include <crm/common/xml_names.h>
 
 #ifdef __cplusplus

@@ -39,14 +39,7 @@ int crm_element_value_ms(const xmlNode *data, const char *name, guint *dest);
 int crm_element_value_timeval(const xmlNode *data, const char *name_sec, const char *name_usec, struct timeval *dest);
 
 /* Copies the attribute `element` from `obj1` to `obj2`. Returns its value. */
-static inline const char *crm_copy_xml_element(const xmlNode *obj1, xmlNode *obj2, const char *element)
-{
-	const char *found = crm_element_value(obj1, element);
-
-	if (found != NULL)
-		crm_xml_add(obj2, element, found);
-	return found;
-}
+const char *crm_copy_xml_element(const xmlNode *obj1, xmlNode *obj2, const char *element);
 
 #ifdef __cplusplus
 }

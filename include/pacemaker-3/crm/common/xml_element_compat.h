@@ -6,6 +6,8 @@
 #include <glib.h>
 #include <libxml/tree.h>
 
+#include <crm/common/xml_element.h>
+
 #ifdef __cplusplus
 extern "C" {
 #endif

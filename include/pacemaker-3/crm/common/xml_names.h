@@ -404,7 +404,6 @@
 #define PCMK_XA_YEARS "years"
 
 /* Names that 3.0.1 and 3.0.2 added. */
-#ifndef SYSTOLE_ONLY_3_0_0
 #define PCMK_XE_MD5_SUM "md5-sum"
 #define PCMK_XE_PATCHSET "patchset"
 #define PCMK_XE_REPLACED_WITH "replaced-with"
@@ -413,6 +412,5 @@
 #define PCMK_XA_FENCING_ENABLED "fencing-enabled"
 #define PCMK_XA_FENCING_TIMEOUT_MS "fencing-timeout-ms"
 #define PCMK_XA_REMOVED "removed"
-#endif
 
 #endif

@@ -19,7 +19,7 @@ GHashTable *pe_rsc_params(pcmk_resource_t *rsc, const pcmk_node_t *node, pcmk_sc
  * Add a resource's meta-attributes or its parameters to a table that frees its strings with free(). Names that the table has keep
  * their values. `node` may be NULL.
  */
-void get_meta_attributes(GHashTable *meta_hash, pcmk_resource_t *rsc, pcmk_node_t *node, pcmk_scheduler_t *scheduler);
+void get_meta_attributes(GHashTable *meta_hash, const pcmk_resource_t *rsc, pcmk_node_t *node, pcmk_scheduler_t *scheduler);
 void get_rsc_attributes(GHashTable *meta_hash, const pcmk_resource_t *rsc, const pcmk_node_t *node, pcmk_scheduler_t *scheduler);
 
 /* Returns whether `child` is inside `rsc`, at any depth. */

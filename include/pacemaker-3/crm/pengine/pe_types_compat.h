@@ -4,6 +4,7 @@
 #define PACEMAKER_CRM_PENGINE_PE_TYPES_COMPAT_H_DEFINED
 
 #include <crm/common/scheduler.h>
+#include <crm/pengine/common.h>
 
 #ifdef __cplusplus
 extern "C" {

@@ -8,6 +8,7 @@
 
 #include <crm/common/iso8601.h>
 #include <crm/pengine/pe_types.h>
+#include <crm/pengine/rules.h>
 
 #ifdef __cplusplus
 extern "C" {

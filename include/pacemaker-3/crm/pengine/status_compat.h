@@ -7,6 +7,7 @@
 
 #include <crm/common/util.h>
 #include <crm/common/scheduler.h>
+#include <crm/pengine/status.h>
 
 #ifdef __cplusplus
 extern "C" {

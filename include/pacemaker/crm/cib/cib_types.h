@@ -51,6 +51,8 @@ enum cib_call_options {
 	cib_mixed_update = 0x00000080,
 	cib_scope_local = 0x00000100, /* use the local replica, even if it is not the primary */
 	cib_dryrun = 0x00000200, /* return the result without changing the CIB */
+	cib_transaction = 0x00000400, /* add the request to the open transaction instead of sending it */
+	cib_score_update = 0x00000800, /* a modify evaluates values such as `name++` and `name+=2` */
 	cib_sync_call = 0x00001000, /* wait for the reply */
 	cib_no_mtime = 0x00002000, /* keep the time of the last change */
 	cib_zero_copy = 0x00004000,
@@ -187,6 +189,30 @@ typedef struct cib_api_operations_s {
 	/* Makes the local manager the primary or a secondary one. */
 	int (*set_primary)(cib_t *cib, int call_options);
 	int (*set_secondary)(cib_t *cib, int call_options);
+
+	/*
+	 * Returns the ids under which the manager knows this client, for asynchronous and for synchronous calls. Both places may
+	 * be NULL. The strings belong to the connection, and are NULL before it has signed on to a manager. They are valid until
+	 * it signs off.
+	 */
+	int (*client_id)(const cib_t *cib, const char **async_id, const char **sync_id);
+
+	/*
+	 * Opens a transaction. Changes with cib_transaction are then collected, and return 0. They may not name a host. A connection
+	 * has at most one transaction, which signoff() drops.
+	 */
+	int (*init_transaction)(cib_t *cib);
+	/* Closes the transaction. With `commit`, its changes are made in their order, either all of them or none. */
+	int (*end_transaction)(cib_t *cib, bool commit, int call_options);
+
+	/*
+	 * Sets the user whose access rules apply to later calls. NULL stands for CIB_user, or else the caller. The library copies
+	 * the name.
+	 */
+	void (*set_user)(cib_t *cib, const char *user);
+
+	/* Returns the manager's schemas and stylesheets that are newer than `after_ver`, such as "pacemaker-3.9". */
+	int (*fetch_schemas)(cib_t *cib, xmlNode **output_data, const char *after_ver, int call_options);
 } cib_api_operations_t;
 
 /* A connection. Callers may read all fields, and set `call_timeout` (seconds). The library owns all pointers in it. */
@@ -203,6 +229,9 @@ struct cib_s {
 	GList *notify_list;
 	void (*op_callback)(const xmlNode *msg, int call_id, int rc, xmlNode *output);
 	cib_api_operations_t *cmds;
+
+	xmlNode *transaction; /* NULL unless one is open */
+	char *user; /* that of set_user() */
 };
 
 #ifdef __cplusplus

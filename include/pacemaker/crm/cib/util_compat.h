@@ -5,6 +5,7 @@
 #ifndef PACEMAKER_CRM_CIB_UTIL_COMPAT_H_DEFINED
 #define PACEMAKER_CRM_CIB_UTIL_COMPAT_H_DEFINED
 
+#include <crm/cib/util.h>
 #include <crm/common/xml.h>
 
 #ifdef __cplusplus

@@ -5,6 +5,8 @@
 #ifndef PACEMAKER_CRM_CLUSTER_COMPAT_H_DEFINED
 #define PACEMAKER_CRM_CLUSTER_COMPAT_H_DEFINED
 
+#include <crm/cluster.h>
+
 #ifdef __cplusplus
 extern "C" {
 #endif

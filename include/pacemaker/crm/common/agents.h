@@ -55,6 +55,8 @@ enum pcmk_ra_caps {
 	pcmk_ra_cap_stdin = 0x20,
 	/* Resources have the parameters of pcmk_stonith_param(). */
 	pcmk_ra_cap_fence_params = 0x40,
+	/* Tools can run the agents without the cluster. */
+	pcmk_ra_cap_cli_exec = 0x80,
 };
 
 /* Returns the properties of a class. Its name may have any case. */

@@ -134,7 +134,7 @@ int crm_ipc_get_fd(crm_ipc_t *client);
  * seconds, a negative one for none. Returns a positive number of bytes. After a timeout, returns -EALREADY until the late reply
  * has arrived.
  */
-int crm_ipc_send(crm_ipc_t *client, xmlNode *message, enum crm_ipc_flags flags, int32_t ms_timeout, xmlNode **reply);
+int crm_ipc_send(crm_ipc_t *client, const xmlNode *message, enum crm_ipc_flags flags, int32_t ms_timeout, xmlNode **reply);
 
 /* Returns 1 if an event waits, and 0 if none does. */
 int crm_ipc_ready(crm_ipc_t *client);

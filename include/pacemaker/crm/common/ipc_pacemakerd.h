@@ -22,7 +22,12 @@ enum pcmk_pacemakerd_state {
 	pcmk_pacemakerd_state_running,
 	pcmk_pacemakerd_state_shutting_down,
 	pcmk_pacemakerd_state_shutdown_complete,
+	pcmk_pacemakerd_state_remote,
+#if SYSTOLE_PACEMAKER_API >= 20106
+	pcmk_pacemakerd_state_max = pcmk_pacemakerd_state_remote,
+#else
 	pcmk_pacemakerd_state_max = pcmk_pacemakerd_state_shutdown_complete,
+#endif
 };
 
 enum pcmk_pacemakerd_api_reply {

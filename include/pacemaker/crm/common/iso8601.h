@@ -39,6 +39,9 @@ typedef struct crm_time_period_s {
 #define crm_time_seconds 0x100
 #define crm_time_epoch 0x200
 
+/* Flag for six decimals after the seconds. */
+#define crm_time_usecs 0x400
+
 /*
  * Parses a time such as "2027-03-01 12:00:00 +01:00", "2027-060", "2027-W09-1T12:00Z" or "epoch". NULL is now. A time without a
  * date is today, a time without an offset is local, and a date without a time is in UTC.

@@ -8,6 +8,7 @@
 #ifndef PACEMAKER_CRM_COMMON_LOGGING_H_DEFINED
 #define PACEMAKER_CRM_COMMON_LOGGING_H_DEFINED
 
+#include <stdint.h>
 #include <stdio.h>
 #ifndef __clang__
 #include <assert.h>
@@ -245,6 +246,25 @@ void log_data_element(
 			failure_action; \
 		} \
 	} while (0)
+
+/* Logs XML as if from the given place. */
+void pcmk_log_xml_as(
+	const char *file,
+	const char *function,
+	uint32_t line,
+	uint32_t tags,
+	uint8_t level,
+	const char *text,
+	const xmlNode *xml);
+
+/* Does the same from a place in the library. */
+void pcmk_log_xml_impl(uint8_t level, const char *text, const xmlNode *xml);
+
+/* Returns the level that is nearest to a number. */
+static inline uint8_t pcmk__clip_log_level(int level)
+{
+	return (uint8_t) CLAMP(level, 0, UINT8_MAX);
+}
 
 #ifdef __cplusplus
 }

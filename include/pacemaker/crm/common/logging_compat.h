@@ -7,6 +7,8 @@
 
 #include <glib.h>
 
+#include <crm/common/logging.h>
+
 #ifdef __cplusplus
 extern "C" {
 #endif

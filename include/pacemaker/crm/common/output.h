@@ -5,6 +5,8 @@
 #ifndef PACEMAKER_CRM_COMMON_OUTPUT_H_DEFINED
 #define PACEMAKER_CRM_COMMON_OUTPUT_H_DEFINED
 
+#include <crm_config.h>
+
 /* The sections of a report. */
 typedef enum {
 	pcmk_section_stack = 1 << 0,
@@ -45,10 +47,12 @@ typedef enum {
 	pcmk_show_rsc_only = 1 << 8,
 	pcmk_show_failed_detail = 1 << 9,
 	pcmk_show_feature_set = 1 << 10,
+	pcmk_show_description = 1 << 11,
 } pcmk_show_opt_e;
 
 /* What crm_mon's option --show-detail adds. */
 #define pcmk_show_details \
-	(pcmk_show_clone_detail | pcmk_show_node_id | pcmk_show_implicit_rscs | pcmk_show_failed_detail | pcmk_show_feature_set)
+	(pcmk_show_clone_detail | pcmk_show_node_id | pcmk_show_implicit_rscs | pcmk_show_failed_detail | pcmk_show_feature_set | \
+	 (SYSTOLE_PACEMAKER_API >= 20106 ? pcmk_show_description : 0))
 
 #endif

@@ -10,6 +10,8 @@
 #ifndef PACEMAKER_CRM_COMMON_RESULTS_H_DEFINED
 #define PACEMAKER_CRM_COMMON_RESULTS_H_DEFINED
 
+#include <glib.h>
+
 #ifdef __cplusplus
 extern "C" {
 #endif
@@ -47,6 +49,12 @@ extern "C" {
 
 /* Standard codes other than errno values. pcmk_rc_str() describes them. */
 enum pcmk_rc_e {
+	pcmk_rc_compression = -1039,
+	pcmk_rc_ns_resolution = -1038,
+	pcmk_rc_no_transaction = -1037,
+	pcmk_rc_bad_xml_patch = -1036,
+	pcmk_rc_bad_input = -1035,
+	pcmk_rc_disabled = -1034,
 	pcmk_rc_duplicate_id = -1033,
 	pcmk_rc_unpack_error = -1032,
 	pcmk_rc_invalid_transition = -1031,
@@ -251,8 +259,21 @@ static inline const char *pcmk_exec_status_str(enum pcmk_exec_status status)
 	return texts[status - PCMK_EXEC_PENDING];
 }
 
+/* Logs a failed condition, and aborts the process. With `do_fork`, a child aborts instead if `do_core`, and the call returns. */
+void crm_abort(
+	const char *file,
+	const char *function,
+	int line,
+	const char *condition,
+	gboolean do_core,
+	gboolean do_fork);
+
 #ifdef __cplusplus
 }
+#endif
+
+#if !defined(PCMK_ALLOW_DEPRECATED) || (PCMK_ALLOW_DEPRECATED == 1)
+#include <crm/common/results_compat.h>
 #endif
 
 #endif

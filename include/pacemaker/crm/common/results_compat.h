@@ -5,6 +5,8 @@
 #ifndef PACEMAKER_CRM_COMMON_RESULTS_COMPAT_H_DEFINED
 #define PACEMAKER_CRM_COMMON_RESULTS_COMPAT_H_DEFINED
 
+#include <glib.h>
+
 #include <crm/common/results.h>
 
 #ifdef __cplusplus

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * libcrmcommon: scores, booleans, lengths of time, keys of operations, versions, users and flags.
+ * libcrmcommon: booleans, lengths of time, versions, users and flags.
  *
  * The caller frees results of the type `char *` with free(3).
  */
@@ -17,8 +17,10 @@
 #include <sys/types.h>
 
 #include <crm/common/acl.h>
+#include <crm/common/actions.h>
 #include <crm/common/agents.h>
 #include <crm/common/results.h>
+#include <crm/common/scores.h>
 #include <crm/lrmd.h>
 
 #ifdef __cplusplus
@@ -31,19 +33,6 @@ extern "C" {
 
 /* The timeout of an action that has none in the configuration. */
 #define CRM_DEFAULT_OP_TIMEOUT_S "20s"
-
-/* Converts a text to a score. NULL, colours and invalid texts are 0. */
-int char2score(const char *score);
-
-/* Returns a score as users write it. The next call overwrites the text. */
-const char *pcmk_readable_score(int score);
-
-/* Return whether a text is "INFINITY" or "+INFINITY", and whether it is "-INFINITY". */
-bool pcmk_str_is_infinity(const char *s);
-bool pcmk_str_is_minus_infinity(const char *s);
-
-/* Adds scores. Infinite ones stay infinite, and the negative one wins. */
-int pcmk__add_scores(int score1, int score2);
 
 /* Returns whether a text is "true", "on", "yes", "y" or "1", in any case. */
 gboolean crm_is_true(const char *s);
@@ -63,48 +52,6 @@ guint crm_parse_interval_spec(const char *input);
 /* Removes the newlines at the end of a string, and returns that string. */
 char *crm_strip_trailing_newline(char *str);
 
-/*
- * These functions split a text and return whether it is valid. Results that are NULL are left out. The caller frees the strings
- * with free(3).
- *   key of an operation  RESOURCE_ACTION_INTERVAL
- *   transition key       ACTION:TRANSITION:EXPECTED_CODE:UUID
- *   transition magic     STATUS:CODE;TRANSITION_KEY
- */
-gboolean parse_op_key(const char *key, char **rsc_id, char **op_type, guint *interval_ms);
-gboolean decode_transition_key(const char *key, char **uuid, int *transition_id, int *action_id, int *target_rc);
-gboolean decode_transition_magic(
-	const char *magic,
-	char **uuid,
-	int *transition_id,
-	int *action_id,
-	int *op_status,
-	int *op_rc,
-	int *target_rc);
-
-/* Returns the expected code of the transition key in `user_data`: 0 without a key, and -1 for an invalid one. */
-int rsc_op_expected_rc(lrmd_event_data_t *event);
-
-/* Returns whether an operation has failed. Pending and cancelled ones have not. */
-gboolean did_rsc_op_fail(lrmd_event_data_t *event, int target_rc);
-
-/* Returns whether an operation's entry in the history needs the agent's metadata. One argument may be NULL, for any. */
-bool crm_op_needs_metadata(const char *rsc_class, const char *op);
-
-/* Creates an <op> element with the id PREFIX-TASK-INTERVAL. `parent` and `timeout` may be NULL. */
-xmlNode *crm_create_op_xml(
-	xmlNode *parent,
-	const char *prefix,
-	const char *task,
-	const char *interval_spec,
-	const char *timeout);
-
-/* Return whether an action, or an entry of a resource's history, is a monitor without an interval. */
-bool pcmk_is_probe(const char *task, guint interval);
-bool pcmk_xe_is_probe(xmlNode *xml_op);
-
-/* Returns whether an entry is a probe whose failure only shows that the resource cannot run on its node. */
-bool pcmk_xe_mask_probe_failure(xmlNode *xml_op);
-
 /* Returns the name of the parameter in which agents get a meta-attribute: "CRM_meta_on_fail" for "on-fail". */
 char *crm_meta_name(const char *field);
 
@@ -121,15 +68,6 @@ bool crm_is_daemon_name(const char *name);
 /* Initialises GnuTLS, and ignores SIGPIPE. */
 void crm_gnutls_global_init(void);
 #endif
-
-/* Logs a failed condition, and aborts the process. With `do_fork`, a child aborts instead if `do_core`, and the call returns. */
-void crm_abort(
-	const char *file,
-	const char *function,
-	int line,
-	const char *condition,
-	gboolean do_core,
-	gboolean do_fork);
 
 /*
  * Returns the name of the node attribute with a resource's promotion score. The default for `rsc_id` is OCF_RESOURCE_INSTANCE.
@@ -166,6 +104,15 @@ static inline bool pcmk_all_flags_set(uint64_t flag_group, uint64_t flags_to_che
 }
 #define pcmk_is_set(g, f) pcmk_all_flags_set(g, f)
 
+/*
+ * Converts a time as crm_get_msec() reads it, or a duration of ISO 8601, to milliseconds. Stores them unless `result_ms` is NULL.
+ * NULL and invalid texts give 0. Returns a standard code.
+ */
+int pcmk_parse_interval_spec(const char *input, guint *result_ms);
+
+/* Frees what the library holds, and closes the log. */
+void pcmk_common_cleanup(void);
+
 #ifdef __cplusplus
 }
 #endif
@@ -173,5 +120,8 @@ static inline bool pcmk_all_flags_set(uint64_t flag_group, uint64_t flags_to_che
 #if !defined(PCMK_ALLOW_DEPRECATED) || (PCMK_ALLOW_DEPRECATED == 1)
 #include <crm/common/util_compat.h>
 #endif
+
+/* Last, because it includes crm/crm.h, which needs this header. */
+#include <crm/common/nvpair.h>
 
 #endif

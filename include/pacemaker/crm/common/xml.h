@@ -18,6 +18,8 @@
 #include <libxml/tree.h>
 #include <libxml/xpath.h>
 
+#include <crm/common/schemas.h>
+#include <crm/common/xml_names.h>
 #include <crm/crm.h>
 #include <crm/common/nvpair.h>
 
@@ -135,7 +137,7 @@ void xml_remove_prop(xmlNode *obj, const char *name);
 void expand_plus_plus(xmlNode *target, const char *name, const char *value);
 
 /* Does that for all attributes of `src`. */
-void copy_in_properties(xmlNode *target, xmlNode *src);
+void copy_in_properties(xmlNode *target, const xmlNode *src);
 
 /* Replaces such values in a tree by numbers, starting from 0. */
 void fix_plus_plus_recursive(xmlNode *target);
@@ -158,22 +160,22 @@ xmlNode *stdin2xml(void);
 xmlNode *filename2xml(const char *filename);
 
 /* Convert a tree to one line, or to one line for each tag. Only the last function includes text nodes. */
-char *dump_xml_unformatted(xmlNode *msg);
-char *dump_xml_formatted(xmlNode *msg);
-char *dump_xml_formatted_with_text(xmlNode *msg);
+char *dump_xml_unformatted(const xmlNode *msg);
+char *dump_xml_formatted(const xmlNode *msg);
+char *dump_xml_formatted_with_text(const xmlNode *msg);
 
 /* Returns a value as these functions write it. */
 char *crm_xml_escape(const char *text);
 
 /* Write a tree, with bzip2 if `compress` is set, and sync the file. `fd` is closed. Return the size, or a negative errno. */
-int write_xml_file(xmlNode *xml_node, const char *filename, gboolean compress);
-int write_xml_fd(xmlNode *xml_node, const char *filename, int fd, gboolean compress);
+int write_xml_file(const xmlNode *xml_node, const char *filename, gboolean compress);
+int write_xml_fd(const xmlNode *xml_node, const char *filename, int fd, gboolean compress);
 
 /* Writes an element to a file for debugging, and logs the file's name. NULL stands for a new file in the temporary folder. */
-void save_xml_to_file(xmlNode *xml, const char *desc, const char *filename);
+void save_xml_to_file(const xmlNode *xml, const char *desc, const char *filename);
 
 /* Searches a node's whole document. The caller frees the result, and takes matches out of it before it frees them. */
-xmlXPathObjectPtr xpath_search(xmlNode *xml_top, const char *path);
+xmlXPathObjectPtr xpath_search(const xmlNode *xml_top, const char *path);
 void freeXpathObject(xmlXPathObjectPtr xpathObj);
 
 /* Returns the number of matches. */
@@ -231,8 +233,8 @@ bool xml_patch_versions(const xmlNode *patchset, int add[3], int del[3]);
 int xml_apply_patchset(xmlNode *xml, xmlNode *patchset, bool check_version);
 
 /* Log a document's tracked changes, or a patchset, in the name of `function`. */
-void xml_log_changes(uint8_t level, const char *function, xmlNode *xml);
-void xml_log_patchset(uint8_t level, const char *function, xmlNode *xml);
+void xml_log_changes(uint8_t level, const char *function, const xmlNode *xml);
+void xml_log_patchset(uint8_t level, const char *function, const xmlNode *xml);
 
 /* Returns the differences of two trees in format 1, or NULL. `suppress` applies can_prune_leaf() to them. */
 xmlNode *diff_xml_object(xmlNode *left, xmlNode *right, gboolean suppress);
@@ -261,7 +263,7 @@ const char *xml_latest_schema(void);
 gboolean validate_xml(xmlNode *xml_blob, const char *validation, gboolean to_logs);
 
 /* Prints a CIB with line numbers on standard error, and then its problems. */
-gboolean validate_xml_verbose(xmlNode *xml_blob);
+gboolean validate_xml_verbose(const xmlNode *xml_blob);
 
 /*
  * Moves a CIB to the newest schema that it matches, whose number `best` gets. With `transform`, replaces the CIB by a converted one

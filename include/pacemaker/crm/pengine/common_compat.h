@@ -3,6 +3,8 @@
 #ifndef PACEMAKER_CRM_PENGINE_COMMON_COMPAT_H_DEFINED
 #define PACEMAKER_CRM_PENGINE_COMMON_COMPAT_H_DEFINED
 
+#include <crm/pengine/common.h>
+
 #ifdef __cplusplus
 extern "C" {
 #endif

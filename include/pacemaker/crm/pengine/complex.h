@@ -12,8 +12,9 @@
 extern "C" {
 #endif
 
-/* The methods for each enum pe_obj_types. */
-extern resource_object_functions_t resource_class_functions[];
+/* The methods for each enum pe_obj_types. The library's symbol with the shorter name has only those of 2.1.5. */
+extern resource_object_functions_t systole_resource_class_functions[];
+#define resource_class_functions systole_resource_class_functions
 
 /* Returns a resource's parameters on a node. Without a node, rules about nodes are false. The resource owns the table. */
 GHashTable *pe_rsc_params(pe_resource_t *rsc, const pe_node_t *node, pe_working_set_t *data_set);

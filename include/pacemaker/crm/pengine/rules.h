@@ -17,35 +17,20 @@
 extern "C" {
 #endif
 
-/* The kinds of a rule's parts. */
-enum expression_type {
-    not_expr = 0,
-    nested_rule = 1,
-    attr_expr = 2,
-    loc_expr = 3, /* about #uname, #id or #kind */
-    role_expr = 4,
-    time_expr = 5,
-#if !defined(PCMK_ALLOW_DEPRECATED) || (PCMK_ALLOW_DEPRECATED == 1)
-    version_expr = 6,
-#endif
-    rsc_expr = 7,
-    op_expr = 8,
-};
-
 /* Returns the kind of an element. */
 enum expression_type find_expression_type(xmlNode *expr);
 
 /* Return whether an element has no rule, or one that is true. */
-gboolean pe_eval_rules(xmlNode *ruleset, pe_rule_eval_data_t *rule_data, crm_time_t *next_change);
+gboolean pe_eval_rules(xmlNode *ruleset, const pe_rule_eval_data_t *rule_data, crm_time_t *next_change);
 gboolean pe_evaluate_rules(xmlNode *ruleset, GHashTable *node_hash, crm_time_t *now, crm_time_t *next_change);
 
 /* Return whether a rule is true. */
-gboolean pe_eval_expr(xmlNode *rule, pe_rule_eval_data_t *rule_data, crm_time_t *next_change);
+gboolean pe_eval_expr(xmlNode *rule, const pe_rule_eval_data_t *rule_data, crm_time_t *next_change);
 gboolean pe_test_rule(xmlNode *rule, GHashTable *node_hash, enum rsc_role_e role, crm_time_t *now, crm_time_t *next_change,
                       pe_match_data_t *match_data);
 
 /* Return whether a part of a rule is true. */
-gboolean pe_eval_subexpr(xmlNode *expr, pe_rule_eval_data_t *rule_data, crm_time_t *next_change);
+gboolean pe_eval_subexpr(xmlNode *expr, const pe_rule_eval_data_t *rule_data, crm_time_t *next_change);
 gboolean pe_test_expression(xmlNode *expr, GHashTable *node_hash, enum rsc_role_e role, crm_time_t *now,
                             crm_time_t *next_change, pe_match_data_t *match_data);
 
@@ -55,13 +40,13 @@ gboolean pe_test_expression(xmlNode *expr, GHashTable *node_hash, enum rsc_role_
  * others by descending score. Known values are kept, unless `overwrite` is set: then the last value wins. An id-ref is resolved
  * in the document of `top`, or for NULL in that of `xml_obj`.
  */
-void pe_eval_nvpairs(xmlNode *top, const xmlNode *xml_obj, const char *set_name, pe_rule_eval_data_t *rule_data,
+void pe_eval_nvpairs(xmlNode *top, const xmlNode *xml_obj, const char *set_name, const pe_rule_eval_data_t *rule_data,
                      GHashTable *hash, const char *always_first, gboolean overwrite, crm_time_t *next_change);
-void pe_unpack_nvpairs(xmlNode *top, xmlNode *xml_obj, const char *set_name, GHashTable *node_hash, GHashTable *hash,
+void pe_unpack_nvpairs(xmlNode *top, const xmlNode *xml_obj, const char *set_name, GHashTable *node_hash, GHashTable *hash,
                        const char *always_first, gboolean overwrite, crm_time_t *now, crm_time_t *next_change);
 
 /* Replaces %0 to %9 by captured texts. Free the result with free(). Returns NULL for an empty text or without `match_data`. */
-char *pe_expand_re_matches(const char *string, pe_re_match_data_t *match_data);
+char *pe_expand_re_matches(const char *string, const pe_re_match_data_t *match_data);
 
 #ifdef __cplusplus
 }

@@ -39,16 +39,16 @@ void cleanup_calculations(pe_working_set_t *data_set);
 gboolean cluster_status(pe_working_set_t *data_set);
 
 /* Returns the id of a resource, without the number of an anonymous instance. */
-const char *rsc_printable_id(pe_resource_t *rsc);
+const char *rsc_printable_id(const pe_resource_t *rsc);
 
 /* Find a resource among those in a list and their parts. Without `flags`, its name in the history counts, too. */
 pe_resource_t *pe_find_resource(GList *rsc_list, const char *id_rh);
 pe_resource_t *pe_find_resource_with_flags(GList *rsc_list, const char *id, enum pe_find flags);
 
 /* Find a node by name, by id, or by id and then by name. Case is ignored. Return NULL if there is none. */
-pe_node_t *pe_find_node(GList *node_list, const char *uname);
-pe_node_t *pe_find_node_id(GList *node_list, const char *id);
-pe_node_t *pe_find_node_any(GList *node_list, const char *id, const char *uname);
+pe_node_t *pe_find_node(const GList *node_list, const char *uname);
+pe_node_t *pe_find_node_id(const GList *node_list, const char *id);
+pe_node_t *pe_find_node_any(const GList *node_list, const char *id, const char *uname);
 
 /*
  * Returns the lrm_rsc_op elements of a resource on a node, oldest first. NULL stands for all resources or nodes. With
@@ -81,9 +81,9 @@ pe_rsc_is_anon_clone(const pe_resource_t *rsc)
 
 /* Returns whether a resource is inside a bundle. */
 static inline bool
-pe_rsc_is_bundled(pe_resource_t *rsc)
+pe_rsc_is_bundled(const pe_resource_t *rsc)
 {
-    const pe_resource_t *bundle = uber_parent(rsc)->parent;
+    const pe_resource_t *bundle = uber_parent((pe_resource_t *) rsc)->parent;
 
     return bundle != NULL;
 }

@@ -7,7 +7,7 @@ use libc::time_t;
 use std::ffi::{c_char, c_int, c_uint, c_void};
 use sys_xml::node::XmlNode;
 
-/// `pe_working_set_t`.
+/// The beginning of `pe_working_set_t`, which is all of it before 2.1.7.
 #[repr(C)]
 #[derive(Debug)]
 pub struct WorkingSet {

@@ -1,6 +1,4 @@
 //! The structures of `crm/cib/cib_types.h` and `crm/cib/internal.h`.
-//!
-//! The structures for 2.1 also have the members that 2.1.6 to 2.1.8 appended, which the header of 2.1.5 does not show.
 
 use glib_sys::{GList, gboolean, gpointer};
 use std::ffi::{c_char, c_int, c_uint, c_void};

@@ -187,6 +187,9 @@ unsafe extern "C-unwind" fn crm_cluster_connect(cluster: *mut Cluster) -> glib_s
 #[entry(on_panic = EINVAL)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_cluster_disconnect(cluster: *mut Cluster) -> c_int {
+    if cluster.is_null() && pacemaker_client::nearest_release().has(core_types::Change::NullArgumentsFail) {
+        return libc::EINVAL;
+    }
     if !is_corosync() {
         return EPROTONOSUPPORT;
     }

@@ -41,7 +41,7 @@ static OUTBOX: ProcessWide<Option<Outbox>> = ProcessWide::new(None);
 static RETRY: ProcessWide<Option<Source>> = ProcessWide::new(None);
 unsafe extern "C-unwind" {
     fn cpg_mcast_joined(handle: Handle, guarantee: c_uint, parts: *const libc::iovec, count: c_uint) -> c_int;
-    fn dump_xml_unformatted(element: *mut XmlNode) -> *mut c_char;
+    fn dump_xml_unformatted(element: *const XmlNode) -> *mut c_char;
 }
 
 /// Passes waiting messages to the newest connection, and tries again later if some are left.
@@ -121,7 +121,7 @@ unsafe extern "C-unwind" fn send_cluster_text(
 unsafe extern "C-unwind" fn send_cluster_message(
     node: *const Node,
     kind: c_uint,
-    content: *mut XmlNode,
+    content: *const XmlNode,
     _is_ordered: gboolean,
 ) -> gboolean {
     if !crate::layer::is_corosync() {

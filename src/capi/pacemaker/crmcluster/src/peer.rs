@@ -53,7 +53,7 @@ pub(crate) enum Changed {
     Processes,
 }
 
-/// `crm_node_t`. It and its strings are from malloc(3).
+/// The beginning of `crm_node_t`, which is all of it in 2.1.5. It and its strings are from malloc(3).
 #[repr(C)]
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Node {
@@ -67,6 +67,22 @@ pub(crate) struct Node {
     pub(crate) lost_since: libc::time_t,
     join: c_int,
     expected: *mut c_char,
+}
+
+/// `crm_node_t` with the fields of 2.1.6 and 2.1.7. Only the nodes in the tables are known to have them.
+#[repr(C)]
+struct WholeNode {
+    first: Node,
+    peer_lost: libc::time_t,
+    conn_host: *mut c_char,
+    when_member: libc::time_t,
+    when_online: libc::time_t,
+}
+
+/// Returns the current time for a state that begins, and 0 for one that ends.
+fn time_if(begins: bool) -> libc::time_t {
+    // SAFETY: time(2) accepts null
+    if begins { unsafe { libc::time(null_mut()) } } else { 0 }
 }
 
 /// A pointer to a node that lives.
@@ -150,6 +166,8 @@ impl Peer {
         }
         let former = self.get().state;
         self.change(|node| node.state = malloc_text(state));
+        // SAFETY: only the nodes in the tables change their state
+        unsafe { (*self.as_ptr().cast::<WholeNode>()).when_member = time_if(state == MEMBER) };
         let left = self.report(Changed::State, former.cast());
         // SAFETY: the node no longer has this string
         unsafe { free(former) };
@@ -160,6 +178,8 @@ impl Peer {
     pub(crate) fn set_in_group(self, is_in: bool) -> Option<Peer> {
         let former = self.get().processes;
         self.change(|node| node.processes = if is_in { former | IN_GROUP } else { former & !IN_GROUP });
+        // SAFETY: only the nodes in the tables join and leave
+        unsafe { (*self.as_ptr().cast::<WholeNode>()).when_online = time_if(is_in) };
         self.report(Changed::Processes, (&raw const former).cast())
     }
 
@@ -243,7 +263,7 @@ impl Table {
     /// Adds an empty node under a new key.
     pub(crate) fn add(self, key: &str) -> Option<Peer> {
         self.create();
-        let peer = Peer(NonNull::new(allocate())?);
+        let peer = Peer(NonNull::new(allocate::<WholeNode>())?.cast());
         let key = malloc_text(key);
         if self == Table::Remote {
             peer.change(|node| *node = Node { flags: REMOTE, uuid: key, ..*node });
@@ -269,8 +289,8 @@ impl Table {
 unsafe extern "C" fn free_node(node: gpointer) {
     // SAFETY: a node, which is from malloc(3) like its strings
     unsafe {
-        let Node { name, uuid, state, expected, .. } = node.cast::<Node>().read();
-        for allocation in [name, uuid, state, expected, node.cast()] {
+        let WholeNode { first, conn_host, .. } = node.cast::<WholeNode>().read();
+        for allocation in [first.name, first.uuid, first.state, first.expected, conn_host, node.cast()] {
             free(allocation);
         }
     }

@@ -298,6 +298,7 @@ unsafe extern "C-unwind" fn services_action_user(action: *mut ServiceAction, use
             op.private().user.set(Some(ids));
             return 0;
         }
+        Ok(None) if pacemaker_client::nearest_release().has(core_types::Change::UnknownUserIsNotFound) => -libc::ENOENT,
         Ok(None) => -libc::EINVAL,
         Err(errno) => -(errno as c_int),
     };

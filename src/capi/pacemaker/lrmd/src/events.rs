@@ -141,7 +141,7 @@ unsafe extern "C-unwind" fn lrmd_new_event(
 /// `event` is null or an event of this library.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn lrmd_copy_event(event: *mut Event) -> *mut Event {
+unsafe extern "C-unwind" fn lrmd_copy_event(event: *const Event) -> *mut Event {
     let new = allocate::<Event>();
     // SAFETY: null or an event; null, or cleared and not shared yet
     let (Some(old), false) = (unsafe { event.as_ref() }, new.is_null()) else { return null_mut() };

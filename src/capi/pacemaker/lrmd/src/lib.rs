@@ -29,3 +29,5 @@ mod resources;
 #[cfg(not(pacemaker_3))]
 mod tls;
 mod types;
+#[cfg(pacemaker_3)]
+mod versions;

@@ -8,7 +8,7 @@ use capi_ffi::{entry, pacemaker::text};
 #[cfg(pacemaker_3)]
 use capi_scheduling::objects::{Node, Resource, name_of, source_of};
 #[cfg(not(pacemaker_3))]
-use capi_scheduling::objects_2::{Node, Resource, WorkingSet, name_of, source_of};
+use capi_scheduling::objects_2::{Node, Resource, name_of, source_of};
 use capi_scheduling::{Time, read_time, strings_in};
 use core_admin::{digests::Digests, rule::Verdict};
 use core_cib_model::values::DateTime;
@@ -161,7 +161,7 @@ unsafe extern "C-unwind" fn pcmk_resource_delete(
     })
 }
 
-/// Reports the digests of a primitive on a node. Only early releases of 2.1 pass the working set, which upstream ignores too.
+/// Reports the digests of a primitive on a node. Programs for 2.1.7 and earlier also pass the working set, which is not read.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_resource_digests(
@@ -169,7 +169,6 @@ unsafe extern "C-unwind" fn pcmk_resource_digests(
     rsc: *mut Resource,
     node: *const Node,
     overrides: *mut GHashTable,
-    #[cfg(not(pacemaker_3))] _set: *mut WorkingSet,
 ) -> c_int {
     // SAFETY: the module's contract
     let (instance, overrides, place) = unsafe { (Instance::read(rsc, node), strings_in(overrides), Place::clear(xml)) };

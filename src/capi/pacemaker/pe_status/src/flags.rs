@@ -4,6 +4,7 @@ use capi_scheduling::objects::{
     CANCEL_ORPHAN_OPERATIONS, CONCURRENT_FENCING, HAS_QUORUM, IS_MANAGED, NO_QUORUM_STOP, STOP_ORPHANS, SYMMETRIC,
 };
 use core_status::{NoQuorumPolicy, RscFlags, RscId, Status};
+use core_types::Change;
 use std::ffi::c_uint;
 
 /// Callers may set this before they read a status.
@@ -70,9 +71,9 @@ pub(crate) fn of_resource(status: &Status, rsc: RscId) -> u64 {
     let resource = &status[rsc];
     let common = assign(UNASSIGNED, RESOURCE_BITS.map(|(flag, bit)| (bit, resource.is(flag))));
     let contains = |filler: &RscId| !status[*filler].is(RscFlags::ORPHAN_IN_CONTAINER);
+    let bundle = resource.parent.and_then(|parent| status[parent].bundle());
+    let is_replica = bundle.is_some_and(|bundle| bundle.replicas.iter().any(|replica| replica.container == rsc));
     if cfg!(pacemaker_3) {
-        let bundle = resource.parent.and_then(|parent| status[parent].bundle());
-        let is_replica = bundle.is_some_and(|bundle| bundle.replicas.iter().any(|replica| replica.container == rsc));
         assign(
             common,
             [(1 << 18, resource.is_connection), (1 << 20, resource.exclusive_discovery), (1 << 25, is_replica)],
@@ -80,7 +81,8 @@ pub(crate) fn of_resource(status: &Status, rsc: RscId) -> u64 {
     } else {
         const RUNNABLE: u64 = 1 << 18;
         const IS_CONTAINER: u64 = 1 << 27;
-        assign(common | RUNNABLE, [(IS_CONTAINER, resource.fillers.iter().any(contains))])
+        let is_flagged = is_replica && status.input.release.has(Change::ReplicaContainersAreFlagged);
+        assign(common | RUNNABLE, [(IS_CONTAINER, resource.fillers.iter().any(contains)), (1 << 25, is_flagged)])
     }
 }
 

@@ -5,9 +5,13 @@
 //! null or a CIB that it owns.
 
 use crate::flags;
+#[cfg(not(pacemaker_3))]
+use crate::layout::later::{self, allocate};
 use crate::layout::{self, WorkingSet};
 use crate::snapshot::Snapshot;
-use capi_ffi::pacemaker::{allocate, log_line_of};
+#[cfg(pacemaker_3)]
+use capi_ffi::pacemaker::allocate;
+use capi_ffi::pacemaker::log_line_of;
 use capi_ffi::{entry, log};
 use capi_scheduling::objects::{NO_QUORUM_STOP, default_flags};
 use core_status::{Input, Status};
@@ -68,6 +72,8 @@ unsafe extern "C-unwind" fn pe_free_working_set(set: *mut WorkingSet) {
     // SAFETY: the module's contract; `pe_new_working_set` uses calloc(3)
     unsafe {
         pe_reset_working_set(set);
+        #[cfg(not(pacemaker_3))]
+        later::forget(set);
         libc::free(set.cast());
     }
 }
@@ -86,6 +92,8 @@ unsafe extern "C-unwind" fn set_working_set_defaults(set: *mut WorkingSet) {
         let kept = private.read();
         set.write(empty);
         private.write(kept);
+        #[cfg(not(pacemaker_3))]
+        later::fill(set, None);
     }
 }
 
@@ -142,6 +150,8 @@ unsafe extern "C-unwind" fn cluster_status(set: *mut WorkingSet) -> gboolean {
             fields.private = Some(pe_reset_working_set);
         }
         layout::fill(set, snapshot, &nodes);
+        #[cfg(not(pacemaker_3))]
+        later::fill(set, Some(&snapshot.status));
     }
     (!snapshot.status.is_too_complex()).into()
 }

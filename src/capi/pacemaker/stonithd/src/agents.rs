@@ -72,6 +72,12 @@ impl Namespace {
         }
         Namespace::Invalid
     }
+
+    /// Does the same for the methods that run an agent, which ignore `name` in later releases.
+    pub(crate) fn for_running(agent: &str, name: Option<&str>) -> Namespace {
+        let is_ignored = pacemaker_client::nearest_release().has(core_types::Change::AgentNamespacesAreIgnored);
+        Namespace::of_agent(agent, if is_ignored { None } else { name })
+    }
 }
 
 /// Returns the names of the agents in a namespace: plugins, then programs.

@@ -119,7 +119,7 @@ pub(crate) unsafe extern "C-unwind" fn metadata(
 ) -> c_int {
     // SAFETY: the caller's contract, passed on
     let (Some(agent), namespace) = (unsafe { (text(agent), text(namespace)) }) else { return EINVAL };
-    let namespace = Namespace::of_agent(&agent, namespace.as_deref());
+    let namespace = Namespace::for_running(&agent, namespace.as_deref());
     match metadata_text(&agent, namespace, if timeout > 0 { timeout } else { TIMEOUT }) {
         // SAFETY: valid for a write, by the caller's contract
         Ok(text) if !output.is_null() => unsafe { output.write(text) },

@@ -88,7 +88,7 @@ pub(crate) unsafe extern "C-unwind" fn validate(
     if let Some(resource) = resource {
         insert_secrets(&resource, &mut device);
     }
-    let namespace = Namespace::of_agent(&agent, namespace.as_deref());
+    let namespace = Namespace::for_running(&agent, namespace.as_deref());
     let (code, texts) = match namespace {
         Namespace::Program => run_validate_all(&agent, &device, if timeout > 0 { timeout } else { TIMEOUT }),
         Namespace::Plugin => {

@@ -175,6 +175,7 @@ pub fn exit_code(standard: i32, release: Release) -> u8 {
         "digest_mismatch" => exit::DIGEST,
         "no_output" | "dot_error" | "graph_error" => exit::IO,
         "schema_validation" | "transform_failed" | "unpack_error" => exit::CONFIGURATION,
+        "cib_corrupt" if release.has(Change::CorruptCibIsBadConfiguration) => exit::CONFIGURATION,
         "old_data" => exit::OLD,
         "node_unknown" | "unknown_format" | "no_transaction" => exit::NO_SUCH_OBJECT,
         "no_quorum" => exit::NO_QUORUM,

@@ -87,6 +87,30 @@ changes! {
     NoOldAgentVariables: [3, 0, 0];
     /// An offset from UTC may follow a time directly, as in `12:00+02:00`. Earlier releases ignore such an offset.
     OffsetsNeedNoSpace: [3, 0, 2];
+    /// The C API has the state `remote` for `pacemakerd`.
+    LauncherStateRemote: [2, 1, 6];
+    /// The C API flags the container of a bundle's replica.
+    ReplicaContainersAreFlagged: [2, 1, 6];
+    /// The callback of `mainloop_child_add()` no longer gets the process id.
+    ChildCallbacksLackPid: [3, 0, 2];
+    /// `services_action_user()` returns `-ENOENT` instead of `-EINVAL` for an unknown user.
+    UnknownUserIsNotFound: [3, 0, 2];
+    /// `pcmk_rc_cib_corrupt` becomes the exit status of an invalid configuration.
+    CorruptCibIsBadConfiguration: [3, 0, 1];
+    /// libstonithd ignores the namespace when it reads an agent's metadata or validates a device.
+    AgentNamespacesAreIgnored: [3, 0, 1];
+    /// The callback for a child learns of a core dump, and gets no signal for a process that is not a child.
+    ChildEndsAreExact: [3, 0, 4];
+    /// A program's own IPC server uses shared memory, whatever it or `PCMK_ipc_type` asks for.
+    ServersUseSharedMemory: [3, 0, 4];
+    /// `pcmk_get_ra_caps()` says which agents tools can run directly.
+    AgentsRunFromTools: [2, 1, 9];
+    /// `pcmk_parse_interval_spec()` returns `pcmk_rc_bad_input` for a text that is no length of time.
+    BadIntervalsAreBadInput: [3, 0, 2];
+    /// `pcmk_copy_time()` and `pcmk_cluster_disconnect()` fail for null.
+    NullArgumentsFail: [3, 0, 4];
+    /// The C API writes microseconds in times on request.
+    TimesHaveMicroseconds: [2, 1, 6];
     /// A new CIB has `admin_epoch` before `epoch`.
     AdminEpochComesFirst: [3, 0, 2];
     /// A CIB must name its schema.

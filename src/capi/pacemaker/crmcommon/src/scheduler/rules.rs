@@ -13,6 +13,15 @@ use std::ffi::{c_char, c_int, c_uint};
 use std::ptr::null;
 use sys_xml::node::XmlNode;
 
+/// The variables of libpe_rules and libpe_status, which programs for 2.1.8 and later expect here. The loader binds all users to
+/// the first definition that it finds.
+#[cfg(not(pacemaker_3))]
+#[unsafe(no_mangle)]
+static mut was_processing_error: glib_sys::gboolean = 0;
+#[cfg(not(pacemaker_3))]
+#[unsafe(no_mangle)]
+static mut was_processing_warning: glib_sys::gboolean = 0;
+
 /// `pcmk_rule_input_t`, which its caller owns.
 #[repr(C)]
 pub(crate) struct RuleInput {
@@ -39,7 +48,7 @@ impl RuleInput {
         unsafe {
             Subject {
                 is_strict: true,
-                now: read_time(self.now),
+                now: read_time(self.now).map(|now| now.for_release(pacemaker_client::nearest_release())),
                 node: Some(strings_in(self.node)),
                 role: Role::Unknown,
                 agent: Some(self.agent.map(|part| text(part))),

@@ -34,7 +34,8 @@ fn capabilities(class: Class) -> u32 {
         // has pacemaker's parameters for fencing
         class == Class::Stonith,
         // tools can run it
-        cfg!(pacemaker_3) && matches!(class, Class::Ocf | Class::Lsb),
+        matches!(class, Class::Ocf | Class::Lsb)
+            && (cfg!(pacemaker_3) || pacemaker_client::nearest_release().has(core_types::Change::AgentsRunFromTools)),
     ];
     bits.into_iter().enumerate().map(|(place, is_set)| u32::from(is_set) << place).sum()
 }

@@ -149,10 +149,23 @@ unsafe extern "C-unwind" fn pcmk__add_scores(one: c_int, other: c_int) -> c_int 
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_parse_interval_spec(input: *const c_char, result: *mut c_uint) -> c_int {
     // SAFETY: null or a string
-    let found = interval(unsafe { text(input) }.as_deref());
+    let input = unsafe { text(input) };
+    let found = interval(input.as_deref());
     // SAFETY: null, or a place for the result
     unsafe { set(result, found.unwrap_or(0)) };
-    if found.is_some() { 0 } else { libc::EINVAL }
+    if found.is_some() {
+        return 0;
+    }
+
+    // A negative time and an invalid duration of ISO 8601 keep the older code.
+    let input = input.unwrap_or_default();
+    let is_negative = input.trim_start().strip_prefix('-').is_some_and(|rest| rest.starts_with(char::is_numeric));
+    let has_newer_code = pacemaker_client::nearest_release().has(core_types::Change::BadIntervalsAreBadInput);
+    if has_newer_code && !is_negative && !input.starts_with('P') {
+        core_messages::results::RC_BAD_INPUT
+    } else {
+        libc::EINVAL
+    }
 }
 
 /// Converts a text to a score, and stores that or the default.

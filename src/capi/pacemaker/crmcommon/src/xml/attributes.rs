@@ -159,6 +159,20 @@ pub(crate) unsafe extern "C-unwind" fn crm_element_value(node: Option<Node>, nam
     value(node, name)
 }
 
+/// Copies an attribute to another element, and returns its value. Before 3.0.2, upstream's header defines this function.
+#[cfg(pacemaker_3)]
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_copy_xml_element(from: Option<Node>, to: Option<Node>, name: Text) -> *const c_char {
+    let found = value(from, name);
+    if !found.is_null() {
+        // SAFETY: an attribute's value; it is copied because both elements may be the same
+        let copied = unsafe { CStr::from_ptr(found) }.to_owned();
+        add(to, name, Some(copied.as_c_str()));
+    }
+    value(from, name)
+}
+
 /// Returns a copy of an attribute's value for free(3), or null.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]

@@ -75,7 +75,7 @@ impl RuleData {
         unsafe {
             let Some(data) = data.as_ref() else { return unknown };
             let mut subject = Subject {
-                now: read_time(data.now),
+                now: read_time(data.now).map(|now| now.for_release(pacemaker_client::nearest_release())),
                 node: (!data.node.is_null()).then(|| strings_in(data.node)),
                 role: role_of(data.role),
                 agent: data.agent.as_ref().map(|agent| [text(agent.class), text(agent.provider), text(agent.name)]),

@@ -17,7 +17,7 @@ use glib_sys::{GFALSE, GList, GTRUE, gboolean};
 use std::ffi::{c_char, c_int, c_long, c_uint, c_void};
 use std::ptr::null_mut;
 
-/// `resource_object_functions_t`.
+/// The beginning of `resource_object_functions_t`, which is all of it in 2.1.5.
 #[repr(C)]
 #[derive(Clone, Copy)]
 pub(crate) struct Methods {
@@ -34,14 +34,29 @@ pub(crate) struct Methods {
     is_filtered: unsafe extern "C-unwind" fn(*mut Resource, *mut GList, gboolean) -> gboolean,
 }
 
-/// The methods for each `enum pe_obj_types`.
+/// `resource_object_functions_t` with the methods of 2.1.6 and 2.1.7.
+#[repr(C)]
+#[derive(Clone, Copy)]
+pub(crate) struct AllMethods {
+    first: Methods,
+    active_node: unsafe extern "C-unwind" fn(*const Resource, *mut c_uint, *mut c_uint) -> *mut Node,
+    max_per_node: unsafe extern "C-unwind" fn(*const Resource) -> c_uint,
+}
+
+const FIRST: Methods =
+    Methods { unpack, find_rsc, parameter, print, active, state, location, free, count, is_filtered };
+
+/// The methods for each `enum pe_obj_types`, for programs that were built with the headers of 2.1.5. They know the array's size.
 #[unsafe(export_name = "resource_class_functions")]
-static mut METHODS: [Methods; 4] =
-    [Methods { unpack, find_rsc, parameter, print, active, state, location, free, count, is_filtered }; 4];
+static mut FIRST_METHODS: [Methods; 4] = [FIRST; 4];
+
+/// The same for resources, and for programs that were built with our headers.
+#[unsafe(export_name = "systole_resource_class_functions")]
+static mut METHODS: [AllMethods; 4] = [AllMethods { first: FIRST, active_node, max_per_node }; 4];
 
 /// Returns the methods for an `enum pe_obj_types`.
-pub(super) fn of_variant(variant: u8) -> *mut Methods {
-    (&raw mut METHODS).cast::<Methods>().wrapping_add(variant.into())
+pub(super) fn of_variant(variant: u8) -> *mut AllMethods {
+    (&raw mut METHODS).cast::<AllMethods>().wrapping_add(variant.into())
 }
 
 /// Bits of `enum pe_find`.
@@ -228,4 +243,31 @@ unsafe extern "C-unwind" fn is_filtered(rsc: *mut Resource, ids: *mut GList, che
         _ => false,
     };
     (!is_in_wanted && !view.mentions(rsc)).into()
+}
+
+/// Returns the node that counts as a resource's current one, or null. Stores the numbers of all nodes on which it is active, and of
+/// the clean ones. For a bundle, only the containers count.
+#[entry(on_panic = null_mut())]
+unsafe extern "C-unwind" fn active_node(rsc: *const Resource, all: *mut c_uint, clean: *mut c_uint) -> *mut Node {
+    // SAFETY: the module's contract
+    let found = unsafe { Snapshot::of(rsc) }.map(|(snapshot, rsc)| (snapshot, snapshot.status.summarize_hosts(rsc)));
+    let summary = found.map(|(_, summary)| summary).unwrap_or_default();
+    // SAFETY: null or places for the results
+    unsafe {
+        capi_ffi::set(all, summary.all.try_into().unwrap_or(c_uint::MAX));
+        capi_ffi::set(clean, summary.clean.try_into().unwrap_or(c_uint::MAX));
+    }
+    found.map_or(null_mut(), |(snapshot, _)| snapshot.node(summary.node))
+}
+
+/// Returns how many instances or replicas of a resource may run on one node.
+#[entry(on_panic = 0)]
+unsafe extern "C-unwind" fn max_per_node(rsc: *const Resource) -> c_uint {
+    // SAFETY: the module's contract
+    let Some((snapshot, rsc)) = (unsafe { Snapshot::of(rsc) }) else { return 0 };
+    match &snapshot.status[rsc].kind {
+        Kind::Clone(clone) => clone.node_max,
+        Kind::Bundle(bundle) => bundle.per_host,
+        Kind::Primitive | Kind::Group(_) => 1,
+    }
 }

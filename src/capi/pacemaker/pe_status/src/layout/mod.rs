@@ -3,6 +3,7 @@
 //! Actions, constraints and digests stay empty: only the reference's internal functions can use them.
 
 mod cluster;
+pub(crate) mod later;
 mod methods;
 mod node;
 mod resource;

@@ -20,10 +20,27 @@ impl Status {
     /// first node.
     #[must_use]
     pub fn summarize_active(&self, rsc: RscId) -> ActiveSummary {
+        self.summarize_nodes(rsc, &self[rsc].running_on)
+    }
+
+    /// Does the same as [`Status::summarize_active`], but for a bundle counts only the nodes that run its containers.
+    #[must_use]
+    pub fn summarize_hosts(&self, rsc: RscId) -> ActiveSummary {
+        let Some(bundle) = self[rsc].bundle() else { return self.summarize_active(rsc) };
+        let mut hosts = Vec::new();
+        for node in bundle.replicas.iter().flat_map(|replica| self[replica.container].running_on.iter()) {
+            if !hosts.contains(node) {
+                hosts.push(*node);
+            }
+        }
+        self.summarize_nodes(rsc, &hosts)
+    }
+
+    fn summarize_nodes(&self, rsc: RscId, nodes: &[NodeIndex]) -> ActiveSummary {
         let resource = &self[rsc];
         let is_clean = |node: NodeIndex| self[node].online && !self[node].is_unclean();
-        let mut active = ActiveSummary { all: resource.running_on.len(), ..ActiveSummary::default() };
-        for node in resource.running_on.iter().copied() {
+        let mut active = ActiveSummary { all: nodes.len(), ..ActiveSummary::default() };
+        for node in nodes.iter().copied() {
             active.clean += usize::from(is_clean(node));
             let is_preferred = match resource.partial_migration {
                 Some((source, _)) => node == source,

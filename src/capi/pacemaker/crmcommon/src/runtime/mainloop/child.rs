@@ -3,6 +3,7 @@
 use super::signal;
 use crate::runtime::Global;
 use capi_ffi::pacemaker::{Source, c_string, call, entry, is_unwinding, log, results::describe};
+use core_types::Change;
 use glib_sys::{GFALSE, gboolean, gpointer};
 use libc::pid_t;
 use nix::errno::Errno;
@@ -13,11 +14,26 @@ use std::rc::Rc;
 
 /// `mainloop_leave_pid_group`.
 const LEAVES_GROUP: c_uint = 1;
+/// Flags with which the macros in our header say which parameters a callback has.
+const CALLBACK_HAS_PID: c_uint = 0x4000;
+const CALLBACK_LACKS_PID: c_uint = 0x8000;
 /// Time in milliseconds after which a killed child that is still there gets a warning.
 const KILL_TIMEOUT: u32 = 5000;
 
 /// Gets the child, its process id, whether it has dumped core, the signal that ended it, and its exit code.
 type Callback = unsafe extern "C-unwind" fn(*const Child, pid_t, c_int, c_int, c_int);
+
+/// The same since 3.0.2, without the process id.
+type ShortCallback = unsafe extern "C-unwind" fn(*const Child, c_int, c_int, c_int);
+
+/// Returns whether a callback is a [`ShortCallback`]. Upstream changed the type without a new SONAME, so a program that was built
+/// with its headers has the one of the host's release.
+fn is_short(flags: c_uint) -> bool {
+    if !cfg!(pacemaker_3) || flags & CALLBACK_HAS_PID != 0 {
+        return false;
+    }
+    flags & CALLBACK_LACKS_PID != 0 || pacemaker_client::nearest_release().has(Change::ChildCallbacksLackPid)
+}
 
 /// `mainloop_child_t`. It belongs to [`CHILDREN`], and lives until its callback has returned.
 struct Child {
@@ -26,6 +42,7 @@ struct Child {
     /// Whether its process group is killed with it.
     has_group: bool,
     callback: Option<Callback>,
+    has_short_callback: bool,
     data: Cell<gpointer>,
     has_timed_out: Cell<bool>,
     timer: Cell<Option<Source>>,
@@ -34,6 +51,7 @@ struct Child {
 /// How a child has ended.
 #[derive(Clone, Copy)]
 struct End {
+    has_dumped_core: bool,
     signal: c_int,
     code: c_int,
 }
@@ -82,6 +100,7 @@ impl Child {
 
     /// Returns how the child has ended, or `None` if it runs. `flags` are those of waitpid(2).
     fn wait(&self, flags: c_int) -> Option<End> {
+        let is_exact = || pacemaker_client::nearest_release().has(Change::ChildEndsAreExact);
         let (pid, mut status) = (self.pid, 0);
         let result = match pid {
             // SAFETY: waitpid(2): a valid pointer
@@ -90,25 +109,38 @@ impl Child {
         };
         match result {
             Ok(0) => None,
-            Ok(_) if libc::WIFEXITED(status) => Some(End { signal: 0, code: libc::WEXITSTATUS(status) }),
-            Ok(_) => libc::WIFSIGNALED(status).then(|| End { signal: libc::WTERMSIG(status), code: 0 }),
+            Ok(_) if libc::WIFEXITED(status) => {
+                Some(End { has_dumped_core: false, signal: 0, code: libc::WEXITSTATUS(status) })
+            }
+            Ok(_) => libc::WIFSIGNALED(status).then(|| End {
+                has_dumped_core: libc::WCOREDUMP(status) && is_exact(),
+                signal: libc::WTERMSIG(status),
+                code: 0,
+            }),
             Err(Errno::EINTR) => self.wait(flags),
             Err(errno) => {
                 let (name, reason) = (self.name(), describe(errno as i32));
                 log!(Notice, c"child_waitpid", "Wait for child process {pid} ({name}) interrupted: {reason}");
-                Some(End { signal: libc::SIGCHLD, code: 1 })
+                Some(End { has_dumped_core: false, signal: if is_exact() { 0 } else { libc::SIGCHLD }, code: 1 })
             }
         }
     }
 
     /// If the child has ended, forgets it and calls its callback. Returns whether it has.
     fn collect(self: &Rc<Child>, flags: c_int) -> bool {
-        let Some(End { signal, code }) = self.wait(flags) else { return false };
+        let Some(End { has_dumped_core, signal, code }) = self.wait(flags) else { return false };
+        let core = c_int::from(has_dumped_core);
         CHILDREN.borrow_mut().retain(|child| !Rc::ptr_eq(child, self));
         self.timer.set(None);
-        if let Some(callback) = self.callback {
+        let Some(callback) = self.callback else { return true };
+        if self.has_short_callback {
+            // SAFETY: the type with which the user has defined the function
+            let callback = unsafe { std::mem::transmute::<Callback, ShortCallback>(callback) };
             // SAFETY: the user's function, and a child that lives meanwhile
-            call(|| unsafe { callback(Rc::as_ptr(self), self.pid, 0, signal, code) });
+            call(|| unsafe { callback(Rc::as_ptr(self), core, signal, code) });
+        } else {
+            // SAFETY: the same
+            call(|| unsafe { callback(Rc::as_ptr(self), self.pid, core, signal, code) });
         }
         true
     }
@@ -182,7 +214,16 @@ unsafe extern "C-unwind" fn mainloop_child_add_with_flags(
     let name = unsafe { c_string(name) };
     let (has_group, data) = (flags & LEAVES_GROUP == 0, Cell::new(data));
     add(
-        Child { pid, name, has_group, callback, data, has_timed_out: Cell::new(false), timer: Cell::new(None) },
+        Child {
+            pid,
+            name,
+            has_group,
+            callback,
+            has_short_callback: is_short(flags),
+            data,
+            has_timed_out: Cell::new(false),
+            timer: Cell::new(None),
+        },
         timeout,
     );
 }

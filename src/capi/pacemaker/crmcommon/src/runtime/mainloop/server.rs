@@ -2,9 +2,10 @@
 
 use crate::runtime::Global;
 use capi_ffi::pacemaker::{Source, call, entry, log, results::describe, text};
+use core_types::Change;
 use glib_sys::{G_IO_ERR, G_IO_HUP, G_IO_NVAL};
 use nix::errno::Errno;
-use pacemaker_client::{default_buffer_size, settings::option};
+use pacemaker_client::{default_buffer_size, nearest_release, settings::option};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ffi::{CStr, c_char, c_uint, c_void};
@@ -81,6 +82,10 @@ fn watch(priority: c_uint, fd: RawFd, events: i32, data: *mut c_void, dispatch: 
 }
 
 fn transport(wanted: c_uint) -> c_uint {
+    if nearest_release().has(Change::ServersUseSharedMemory) {
+        return SHARED_MEMORY;
+    }
+
     let setting = option("ipc_type");
     let chosen = (0..).zip(TRANSPORTS).find(|(_, name)| setting.as_deref() == Some(name));
     chosen.map_or(if wanted == NATIVE { SHARED_MEMORY } else { wanted }, |(number, _)| number)

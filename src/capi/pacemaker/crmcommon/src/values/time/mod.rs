@@ -10,7 +10,7 @@ use capi_ffi::{
     set,
 };
 use core_cib_model::values::{DateTime, Period, Span};
-use core_types::Release;
+use core_types::{Change, Release};
 use nix::errno::Errno;
 use std::{
     ffi::{c_char, c_int},
@@ -122,6 +122,9 @@ unsafe extern "C-unwind" fn crm_time_parse_duration(input: *const c_char) -> *mu
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_copy_time(source: *const Time) -> *mut Time {
+    if source.is_null() && pacemaker_client::nearest_release().has(Change::NullArgumentsFail) {
+        return null_mut();
+    }
     // SAFETY: null or a time
     give(unsafe { value(source) }.unwrap_or(Time::Undefined))
 }

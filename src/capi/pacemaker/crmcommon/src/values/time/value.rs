@@ -12,7 +12,7 @@ const ORDINAL: c_int = 0x010;
 const WEEKS: c_int = 0x020;
 const SECONDS: c_int = 0x100;
 const EPOCH: c_int = 0x200;
-const MICROSECONDS: c_int = if cfg!(pacemaker_3) { 0x400 } else { 0 };
+const MICROSECONDS: c_int = 0x400;
 
 /// `crm_time_t`. Callers only hold pointers to it.
 #[derive(Clone, Copy, Debug)]
@@ -72,7 +72,9 @@ impl Time {
 
     /// Returns the text for the flags of `crm_time_as_string()`. A duration without one of its own forms is written in words.
     pub(super) fn text(self, flags: c_int) -> String {
-        let has = |flag| flags & flag != 0;
+        let knows_microseconds =
+            || cfg!(pacemaker_3) || pacemaker_client::nearest_release().has(core_types::Change::TimesHaveMicroseconds);
+        let has = |flag| flags & flag != 0 && (flag != MICROSECONDS || knows_microseconds());
         let decimals = if has(MICROSECONDS) { ".000000" } else { "" };
         let moment = match self {
             Time::Undefined => return "<undefined time>".to_owned(),

@@ -9,20 +9,13 @@ use core_messages::{
     controller::task,
     launcher::{NAME, STOP},
 };
+use core_types::Change;
 use core_xml::Document;
 use std::ffi::{CStr, c_char, c_int, c_uint};
 
 /// The names of the values of `enum pcmk_pacemakerd_state`.
-const STATES: &[&CStr] = &[
-    c"init",
-    c"starting_daemons",
-    c"wait_for_ping",
-    c"running",
-    c"shutting_down",
-    c"shutdown_complete",
-    #[cfg(pacemaker_3)]
-    c"remote",
-];
+const STATES: &[&CStr] =
+    &[c"init", c"starting_daemons", c"wait_for_ping", c"running", c"shutting_down", c"shutdown_complete", c"remote"];
 /// `pcmk_pacemakerd_state_invalid`.
 const INVALID: c_int = -1;
 
@@ -52,9 +45,15 @@ struct Ping {
     code: c_int,
 }
 
+/// Returns the names of the states that the host's release has.
+fn states() -> &'static [&'static CStr] {
+    let has_last = cfg!(pacemaker_3) || pacemaker_client::nearest_release().has(Change::LauncherStateRemote);
+    if has_last { STATES } else { &STATES[..STATES.len() - 1] }
+}
+
 fn state_named(name: Option<&str>) -> c_int {
     (0..)
-        .zip(STATES)
+        .zip(states())
         .find(|(_, state)| Some(state.to_bytes()) == name.map(str::as_bytes))
         .map_or(INVALID, |(number, _)| number)
 }
@@ -125,5 +124,5 @@ unsafe extern "C-unwind" fn pcmk_pacemakerd_api_daemon_state_text2enum(name: *co
 #[entry(on_panic = c"invalid".as_ptr())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_pacemakerd_api_daemon_state_enum2text(state: c_int) -> *const c_char {
-    usize::try_from(state).ok().and_then(|state| STATES.get(state)).unwrap_or(&c"invalid").as_ptr()
+    usize::try_from(state).ok().and_then(|state| states().get(state)).unwrap_or(&c"invalid").as_ptr()
 }
