@@ -10,6 +10,8 @@
 #   make lint          rustfmt, clippy, rustdoc and the linters for scripts
 #   make bench         measures upstream beside Systole
 # make results         shows the newest result of each part
+# make gaps            lists what the upstream that is installed below ROOT= has and Systole lacks
+# make store-api       stores the C API of that Pacemaker for the tests
 # make setup           installs and downloads what system tests need, for running them with cargo
 #
 # make deb             builds Debian packages in target/deb; SIGNING_KEY= signs their repository
@@ -58,6 +60,12 @@ suites:
 results setup tarball:
 	$(XTASK) $@
 
+gaps: all
+	$(NEED_CARGO) SYSTOLE_STAGED_BUILD=release $(RUN) system-abi -- "$$ROOT"
+
+store-api:
+	$(NEED_CARGO) $(RUN) system-abi -- --store "$$ROOT"
+
 deb:
 	$(XTASK) $@ --key="$$SIGNING_KEY"
 
@@ -73,4 +81,4 @@ install-libs uninstall-libs:
 clean:
 	$(CARGO) clean
 
-.PHONY: all help demo playground $(SETS) $(SUITES) suites results setup tarball deb install uninstall libs install-libs uninstall-libs clean
+.PHONY: all help demo playground $(SETS) $(SUITES) suites results gaps store-api setup tarball deb install uninstall libs install-libs uninstall-libs clean

@@ -122,7 +122,8 @@ impl Generation {
         Generation::of_version(&VERSION.0)
     }
 
-    fn of_version(version: &str) -> &'static Generation {
+    /// Returns the generation of a version of pacemaker, such as `2.1.11`.
+    pub fn of_version(version: &str) -> &'static Generation {
         if version.starts_with("2.") { &OLDER } else { &NEWER }
     }
 
@@ -131,7 +132,7 @@ impl Generation {
     }
 
     /// Returns its name for users, such as `2.1`.
-    fn abi(&self) -> &'static str {
+    pub fn abi(&self) -> &'static str {
         self.pacemaker.rsplit_once('.').map_or(self.pacemaker, |(abi, _)| abi)
     }
 

@@ -1,6 +1,6 @@
 //! Compares the public API of a generation of pacemaker's libraries with Debian's: headers, declarations, macros and symbols.
 
-use crate::headers::read_declarations;
+use crate::facts::{self, Checker};
 use harness::abi;
 use std::{
     collections::BTreeSet,
@@ -12,9 +12,6 @@ use xtask::{Result, generation::Generation, layout, packages, run, stage::Stage,
 
 /// The header of libpacemaker, which Debian 12 has only in its sources.
 const LIBRARY_HEADER: &str = "pacemaker.h";
-
-/// Hides what releases after Debian's have added to Systole's headers.
-const WITHOUT_LATER: &str = "-DSYSTOLE_ONLY_3_0_0";
 
 /// Number of differences that an error names.
 const SHOWN: usize = 8;
@@ -28,10 +25,9 @@ pub fn check(tally: &mut Tally, stage: &Stage, generation: &Generation, root: &P
             &format!("each header of {version} compiles alone, and has its macros"),
             compare_macros(&names, &reference, generation),
         );
-        let expected = declarations(&names, &reference)?;
-        let compared = declarations(&names, &generation.headers()).and_then(|found| {
-            lacking("missing or different", &expected, &found).and(lacking("not in the reference", &found, &expected))
-        });
+        let expected = facts::read(&reference)?;
+        let gaps = Checker::new(&generation.headers())?.find_gaps(&expected)?;
+        let compared = lacking("missing or different", &gaps.into_iter().collect(), &BTreeSet::new());
         tally.record(&format!("declarations of {version}"), compared);
         Ok(expected)
     });
@@ -39,7 +35,8 @@ pub fn check(tally: &mut Tally, stage: &Stage, generation: &Generation, root: &P
         Ok(declared) => declared,
         Err(reason) => return tally.fail(&format!("headers of {version}: {reason}")),
     };
-    let words: BTreeSet<&str> = declared.iter().filter_map(|line| declared_symbol(line)).collect();
+    let words: BTreeSet<&str> =
+        declared.iter().filter(|fact| fact.is_symbol()).map(|fact| fact.name.as_str()).collect();
     for library in generation.libraries {
         let [_, soname, _] = layout::library_files(library);
         let built = stage.built.join(format!("lib{}.so", generation.product(library)));
@@ -65,13 +62,6 @@ fn upstream_headers(generation: &Generation, root: &Path) -> Result<PathBuf> {
     Ok(copy)
 }
 
-/// Returns the name of the function or variable that one of bindgen's lines declares.
-fn declared_symbol(line: &str) -> Option<&str> {
-    let (_, rest) =
-        ["pub fn ", "pub static mut ", "pub static "].into_iter().find_map(|before| line.split_once(before))?;
-    rest.split([' ', '(', ':']).next()
-}
-
 pub(crate) fn names_of_headers(folder: &Path) -> Result<Vec<PathBuf>> {
     let names =
         layout::list_files(folder)?.into_iter().filter_map(|path| Some(path.strip_prefix(folder).ok()?.to_owned()));
@@ -93,16 +83,6 @@ pub(crate) fn include_all(names: &[PathBuf]) -> String {
     // the deprecated parts are not meant to be included first
     let (late, early): (Vec<_>, Vec<_>) = names.iter().partition(|name| name.to_string_lossy().contains("compat"));
     early.iter().chain(&late).map(|name| format!("#include <{}>\n", name.display())).collect()
-}
-
-/// Returns the declarations of all headers together, as Rust.
-fn declarations(names: &[PathBuf], folder: &Path) -> Result<BTreeSet<String>> {
-    let all = layout::target()?.join("all-headers.h");
-    fs::write(&all, include_all(names)).map_err(|error| format!("{}: {error}", all.display()))?;
-
-    let mut flags = compiler_flags(folder)?;
-    flags.push(WITHOUT_LATER.to_owned());
-    Ok(read_declarations(&all, folder, &flags)?.into_iter().collect())
 }
 
 /// Returns the options with which a compiler finds the headers in a folder, GLib's and libxml2's.

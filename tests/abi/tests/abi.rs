@@ -1,10 +1,12 @@
 //! Programs that were built for upstream's libraries find the same symbols, dependencies, declarations and manual pages in Systole's.
 
+mod gaps;
 mod installed;
+mod later;
 
 use harness::{Test, abi};
 use std::path::Path;
-use system_abi::{headers, heartbeat_api, licences, pages, prototypes, public_api};
+use system_abi::{headers, heartbeat_api, licences, pages, prototypes, public_api, releases};
 use xtask::{
     Result, debian_13,
     generation::{Generation, NEWER, OLDER},
@@ -25,6 +27,13 @@ fn tests() -> Vec<Test> {
         Test::new("api/heartbeat", compare_heartbeat),
         Test::new("api/debian-12", |stage| compare_pacemaker(stage, &OLDER, Path::new("/"))),
         Test::new("api/debian-13", |stage| compare_pacemaker(stage, &NEWER, &debian_13::system()?.root)),
+        Test::new("releases/2.1", |stage| none_of(&releases::find_differences(stage, &OLDER)?)),
+        Test::new("releases/3.0", |stage| none_of(&releases::find_differences(stage, &NEWER)?)),
+        Test::new("releases/program-for-2.1", later::check_2_1),
+        Test::new("releases/program-for-3.0", later::check_3_0),
+        Test::new("gaps/changed-headers", gaps::check_changed_headers),
+        Test::new("gaps/incomplete-stage", gaps::check_incomplete_stage),
+        Test::new("gaps/empty-system", gaps::check_empty_system),
         Test::new("installed/each-library-alone", installed::check_each_alone),
         Test::new("installed/examples-reconnect", installed::check_examples),
         Test::new("licences", |_| none_of(&licences::find_gpl_texts()?)),

@@ -101,6 +101,20 @@ pub fn compare(library: &Path, reference: &Path, is_wanted: impl Fn(&str) -> boo
     Interface::read(library)?.can_replace(&reference)
 }
 
+/// Returns the SONAME of `reference` if a library has another one, and the wanted symbols that it lacks. Fails if `reference`
+/// has no symbols at all.
+pub fn list_missing(library: &Path, reference: &Path, is_wanted: impl Fn(&str) -> bool) -> Result<Vec<String>> {
+    let found = Interface::read(library)?;
+    let mut expected = Interface::read(reference)?;
+    if expected.symbols.is_empty() {
+        return Err(format!("{} has no symbols", reference.display()));
+    }
+    expected.symbols.retain(|symbol| symbol.rsplit(' ').next().is_some_and(&is_wanted));
+
+    let soname = (found.soname != expected.soname).then(|| format!("SONAME {}", expected.soname));
+    Ok(soname.into_iter().chain(expected.symbols.difference(&found.symbols).cloned()).collect())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

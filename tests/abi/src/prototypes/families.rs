@@ -24,6 +24,9 @@ const INTERNAL: &str = "crm_internal.h crm/cib/internal.h crm/cluster/internal.h
 /// 3.0 used one, it would still be compared.
 const ONLY_OF_OLDER: [&str; 2] = ["scheduling/src/objects_2.rs", "ffi/src/pacemaker/output.rs"];
 
+/// The same for the structures of Pacemaker 3.0, whose names later releases of 2.1 use for their own.
+const ONLY_OF_NEWER: [&str; 1] = ["scheduling/src/objects.rs"];
+
 /// Heartbeat's headers, and those of cluster-glue whose structures libhbclient uses.
 const HEARTBEAT: &str = "heartbeat/hb_api.h ocf/oc_event.h saf/ais.h clplumbing/ipc.h clplumbing/GSource_internal.h";
 
@@ -44,14 +47,14 @@ pub(super) fn read_headers(family: &str) -> Result<Vec<Rc<Module>>> {
     Ok(vec![read_c(&source, &flags)?])
 }
 
-/// Returns the headers of a later release, if a family's libraries have some of its functions.
-pub(super) fn read_later_headers(family: &str) -> Result<Option<Rc<Module>>> {
-    (family == "pacemaker").then(|| read_installed(&NEWER)).transpose()
-}
-
 /// Returns whether a file of a crate that families share has structures for this one.
 pub(super) fn uses(family: &str, file: &Path) -> bool {
-    family != "pacemaker-3" || !ONLY_OF_OLDER.iter().any(|other| file.ends_with(other))
+    let others: &[&str] = match family {
+        "pacemaker" => &ONLY_OF_NEWER,
+        "pacemaker-3" => &ONLY_OF_OLDER,
+        _ => &[],
+    };
+    !others.iter().any(|other| file.ends_with(other))
 }
 
 fn read_installed(generation: &Generation) -> Result<Rc<Module>> {

@@ -58,15 +58,14 @@ pub fn find_differences(stage: &Stage) -> Result<Vec<String>> {
     for name in families::FAMILIES {
         let sources = Sources::new(roots.clone(), name == "pacemaker-3");
         let headers = families::read_headers(name)?;
-        let family = Family { name, sources, headers, later: families::read_later_headers(name)? };
+        let family = Family { name, sources, headers };
 
         let is_shared = |found: &Crate| !families::FAMILIES.contains(&&*found.family);
-        let mut described = Structures::new();
         for found in crates.iter().filter(|found| found.family == name || is_shared(found)) {
-            described.extend(family.compare_structures(found, &mut findings)?);
+            family.compare_structures(found, &mut findings)?;
         }
         for found in crates.iter().filter(|found| found.family == name && found.is_library) {
-            family.compare_symbols(found, stage, &described, &mut findings)?;
+            family.compare_symbols(found, stage, &mut findings)?;
         }
     }
     println!("compared {} symbols and {} structures", findings.symbols, findings.structures.len());
@@ -88,8 +87,6 @@ struct Family {
     sources: Sources,
     /// The first header that has a declaration decides.
     headers: Vec<Rc<Module>>,
-    /// The headers of a later release, for the symbols that `headers` lack.
-    later: Option<Rc<Module>>,
 }
 
 impl Family {
@@ -97,15 +94,8 @@ impl Family {
         self.headers.iter().map(|header| Reader { sources: &self.sources, header })
     }
 
-    /// Compares each symbol that a library exports. A structure that is `described` by the family's own headers keeps that
-    /// layout in the functions of a later release.
-    fn compare_symbols(
-        &self,
-        library: &Crate,
-        stage: &Stage,
-        described: &Structures,
-        findings: &mut Findings,
-    ) -> Result<()> {
+    /// Compares each symbol that a library exports.
+    fn compare_symbols(&self, library: &Crate, stage: &Stage, findings: &mut Findings) -> Result<()> {
         let modules = self.sources.modules_of(&library.name)?;
         let symbols = abi::exported_names(&stage.built.join(format!("lib{}.so", library.name)))?;
         if symbols.is_empty() {
@@ -113,20 +103,14 @@ impl Family {
         }
 
         for symbol in symbols {
-            let later = self.later.iter().map(|header| Reader { sources: &self.sources, header });
-            let declared = self
-                .readers()
-                .chain(later)
-                .find_map(|reader| Some((reader, declaration(reader, reader.header, &symbol)?)));
+            let declared =
+                self.readers().find_map(|reader| Some((reader, declaration(reader, reader.header, &symbol)?)));
             let Some((reader, theirs)) = declared else {
                 findings.undeclared.insert(symbol);
                 continue;
             };
             let ours = definition(reader, &modules, &symbol)?;
             let mut comparison = Comparison::new(reader);
-            if self.later.as_ref().is_some_and(|later| Rc::ptr_eq(later, reader.header)) {
-                comparison.compared.clone_from(described);
-            }
             comparison.types(&symbol, &ours, &theirs?)?;
             findings.symbols += 1;
             findings.add(self.name, comparison);
@@ -134,9 +118,8 @@ impl Family {
         Ok(())
     }
 
-    /// Compares each structure of a crate that names one of the family's. Returns those that it has compared.
-    fn compare_structures(&self, owner: &Crate, findings: &mut Findings) -> Result<Structures> {
-        let mut described = Structures::new();
+    /// Compares each structure of a crate that names one of the family's.
+    fn compare_structures(&self, owner: &Crate, findings: &mut Findings) -> Result<()> {
         let modules = self.sources.modules_of(&owner.name)?;
         for module in modules.into_iter().filter(|module| families::uses(self.name, &module.file)) {
             let has_c_layout = |item: &&Rc<Item>| arguments_of(attributes(item), "repr").iter().any(|word| word == "C");
@@ -154,13 +137,12 @@ impl Family {
                     let is_compared = !comparison.compared.is_empty();
                     findings.add(self.name, comparison);
                     if is_compared {
-                        described.insert(record.place());
                         break;
                     }
                 }
             }
         }
-        Ok(described)
+        Ok(())
     }
 }
 
