@@ -3,6 +3,7 @@
 mod advice;
 mod callers;
 mod live_simulations;
+mod releases;
 mod scripts;
 
 mod slow {

@@ -60,12 +60,44 @@ fn agents_have_the_parameters_and_actions_of_debians() {
     ] {
         let [expected, found] = [folder, SCRIPTS].map(|folder| {
             let request = request.replace("AGENT", &format!("OCF_ROOT=/usr/lib/ocf {folder}/{name}"));
+            // 3.0.2 has added this parameter
+            let request = format!("{request} | sed '/<parameter name=.allow_fencing_disabled/,/<.parameter>/d'");
             structure(&shell(&host, &request).stdout)
         });
         assert!(expected.len() > 10);
         assert_eq!(expected, found, "{name}");
     }
     assert!(!shell(&host, &format!("echo action=reboot | {SCRIPTS}/fence_watchdog")).success());
+}
+
+#[test]
+fn dlm_needs_fencing_under_both_names_of_the_option() {
+    let Some(host) = host() else { return };
+    let tools = testkit::library::path_of("pacemaker-tools");
+    // A start that passes the check of fencing finds no DLM in this host's empty configfs.
+    let stubs = "for name in modprobe mountpoint pgrep; do ln -s /bin/false /run/bin/$name; done; ln -s /bin/true /run/bin/mount";
+    let setup =
+        format!("mount -t tmpfs tmpfs /sys; {stubs}; ln -s {tools} /run/bin/crm_mon; cibadmin --empty > /run/empty");
+    pacemaker::prepare(&host, &setup).expect("the stubs");
+
+    let (configured, installed) = ("6", "5");
+    for (release, option, parameter, expected) in [
+        ("2.1.5", "stonith-enabled", "unused", configured),
+        ("2.1.5", "fencing-enabled", "unused", installed),
+        ("2.1.5", "stonith-enabled", "allow_stonith_disabled", installed),
+        ("3.0.3", "stonith-enabled", "unused", configured),
+        ("3.0.3", "fencing-enabled", "unused", configured),
+        ("3.0.3", "fencing-enabled", "allow_fencing_disabled", installed),
+        ("3.0.3", "maintenance-mode", "unused", installed),
+    ] {
+        let script = format!(
+            "export CIB_file=/run/cib.xml {variable}={release}; cp /run/empty $CIB_file; crm_attribute -n {option} -v false
+             PATH=/run/bin:$PATH OCF_RESOURCE_INSTANCE=dlm OCF_RESKEY_{parameter}=true {SCRIPTS}/controld start; echo $?",
+            variable = pacemaker::RELEASE_VARIABLE
+        );
+        let output = shell(&host, &script);
+        assert_eq!(output.stdout.trim(), expected, "{release} {option} {parameter}: {}", output.stderr);
+    }
 }
 
 #[test]
