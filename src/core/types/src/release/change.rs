@@ -51,6 +51,8 @@ changes! {
     StandAloneFencerHasPeers: [3, 0, 0];
     /// Fence agents no longer get the target's `nodeid`.
     NoNodeIdForAgents: [3, 0, 1];
+    /// In a fencer's list of devices, the flags for `on` and `status` have other values.
+    SupportFlagsAreRenumbered: [3, 0, 1];
     /// `pcmk_host_map` has no escapes, and its ports may contain `:` and `=`.
     PlainHostMaps: [3, 0, 2];
     /// A name in `pcmk_delay_base` must be the target's whole name.

@@ -186,7 +186,10 @@ impl Delegate {
                 });
                 // a device may have been removed meanwhile
                 let devices = found.iter().filter_map(|id| self.devices.get(id));
-                let devices = devices.map(|device| device.offer(task)).collect();
+                let mut devices: Vec<_> = devices.map(|device| device.offer(task)).collect();
+                for offer in &mut devices {
+                    offer.supports = offer.supports.as_sent_by(self.release);
+                }
                 let offers = Offers { fencing: None, devices };
                 let reply = offers.reply(&context.request, target.as_deref());
                 let text = match &target {

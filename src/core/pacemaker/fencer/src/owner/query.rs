@@ -49,7 +49,11 @@ impl Owner {
 
     /// Passes the devices in a member's answer to the operation that sent the query.
     fn handle_query_reply(&mut self, peer: &str, message: &Document, now: Now) {
-        let Some(Offers { fencing: Some(id), devices }) = Offers::of(message) else { return };
+        let Some(Offers { fencing: Some(id), mut devices }) = Offers::of(message) else { return };
+        for offer in &mut devices {
+            offer.supports = offer.supports.as_received_by(self.cluster.release);
+        }
+
         if self.cluster.is_member(peer) {
             self.run_step(&id, now, |work, context| work.handle_offers(peer, devices, context));
         }

@@ -3,6 +3,7 @@
 use super::{ACTION, CALL_DATA, DEVICE, FENCING_ID, FenceResult, TARGET, find_with_attribute, owned_attribute};
 use bitflags::bitflags;
 use core_cib_model::values::append_pairs;
+use core_types::{Change, Release};
 use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 
@@ -31,6 +32,38 @@ bitflags! {
         const PORT = 0x10;
         /// Action `on`.
         const ON = 0x20;
+    }
+}
+
+impl Supports {
+    /// The values of [`Supports::ON`] and [`Supports::STATUS`] since [`Change::SupportFlagsAreRenumbered`].
+    const LATER_ON: Supports = Supports::from_bits_retain(0x2);
+    const LATER_STATUS: Supports = Supports::from_bits_retain(0x8);
+
+    /// Returns the flags that a release sends to its peers. The old flag for `on` stays, so that older peers can still unfence.
+    #[must_use]
+    pub fn as_sent_by(self, release: Release) -> Supports {
+        if !release.has(Change::SupportFlagsAreRenumbered) {
+            return self;
+        }
+
+        let mut sent = self & (Supports::LIST | Supports::REBOOT | Supports::ON);
+        sent.set(Supports::LATER_ON, self.contains(Supports::ON));
+        sent.set(Supports::LATER_STATUS, self.contains(Supports::STATUS));
+        sent
+    }
+
+    /// Returns what a release makes of a peer's flags. The old flag for `on` counts, too.
+    #[must_use]
+    pub fn as_received_by(self, release: Release) -> Supports {
+        if !release.has(Change::SupportFlagsAreRenumbered) {
+            return self;
+        }
+
+        let mut meant = self & (Supports::LIST | Supports::REBOOT);
+        meant.set(Supports::ON, self.intersects(Supports::ON | Supports::LATER_ON));
+        meant.set(Supports::STATUS, self.contains(Supports::LATER_STATUS));
+        meant
     }
 }
 
@@ -185,5 +218,18 @@ impl Offers {
         let fencing =
             find_with_attribute(message, FENCING_ID).and_then(|node| owned_attribute(message, node, FENCING_ID));
         Some(Offers { fencing, devices })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn peers_of_all_releases_find_their_flag_for_on() {
+        let sent = |supports: Supports, release: &str| supports.as_sent_by(release.parse().unwrap()).bits();
+        assert_eq!(sent(Supports::ON | Supports::PLUG, "3.0.0"), 0x28);
+        assert_eq!(sent(Supports::ON | Supports::PLUG, "3.0.1"), 0x22);
+        assert_eq!(sent(Supports::STATUS | Supports::REBOOT, "3.0.1"), 0xc);
     }
 }

@@ -141,3 +141,19 @@ fn disallowed_devices_are_not_used() {
     cluster.fence("n1", "c", "on", "n3");
     assert_eq!(cluster.status("c"), Some(ExecStatus::NoFenceDevice));
 }
+
+#[test]
+fn a_peer_can_unfence_with_the_flags_of_its_release() {
+    // 0x6 is `on` and `reboot` since 3.0.1, and `status` and `reboot` before. 0x24 is the older form of the former.
+    for (release, flags, can_unfence) in
+        [("3.0.1", 0x6, true), ("3.0.1", 0x24, true), ("3.0.1", 0xc, false), ("3.0.0", 0x6, false)]
+    {
+        let device = working("a").change(|offer| offer.supports = Supports::from_bits_retain(flags));
+        let mut cluster = Cluster::new([("n1", vec![device])]);
+        cluster.nodes.get_mut("n1").unwrap().owner.cluster.release = release.parse().unwrap();
+
+        cluster.fence("n1", "c", "on", "n3");
+        let lacks_device = cluster.status("c") == Some(ExecStatus::NoFenceDevice);
+        assert_eq!(lacks_device, !can_unfence, "{release} {flags:#x}");
+    }
+}
