@@ -7,7 +7,7 @@ use core_cib_model::{
     options::preferred_name,
     rules::limits::{self, Violation},
     status::NodeState,
-    values::{Pattern, parse_boolean, parse_score},
+    values::{Pattern, is_true, parse_boolean, parse_score},
 };
 use core_messages::departure::Safeguards;
 use core_scheduler_base::placement::{Target, parse_resource_pattern, resolve, sets_of};
@@ -151,7 +151,7 @@ fn audit_options(status: &Status, audit: &mut Audit) {
     if (is("no-quorum-policy", "suicide") || is("no-quorum-policy", "fence")) && !options.fencing_enabled {
         audit.error("unpack_config", "Resetting no-quorum-policy to 'stop' because fencing is disabled".to_owned());
     }
-    if options.fencing_enabled && !options.has_fence_device {
+    if options.fencing_enabled && !has_configured_device(status) {
         let texts: &[&str] = if status.has(Change::NewOptionNames) {
             &[
                 "Resource start-up disabled since no fencing resources have been defined. Either configure some or disable \
@@ -168,6 +168,13 @@ fn audit_options(status: &Status, audit: &mut Audit) {
             audit.error("unpack_resources", (*text).to_owned());
         }
     }
+}
+
+/// Returns whether the configuration has a means of fencing. A deleted device only lasts until its history is gone.
+fn has_configured_device(status: &Status) -> bool {
+    let is_device = |rsc: RscId| status[rsc].is(RscFlags::FENCE_DEVICE) && !status[rsc].is(RscFlags::ORPHAN);
+    let has_watchdog = status.options.text("have-watchdog").is_some_and(is_true);
+    status.input.assumes_fence_device || has_watchdog || status.resources.ids().any(is_device)
 }
 
 /// Reports the features that are turned off with an option that 3.0.2 has deprecated.

@@ -49,7 +49,10 @@ impl Tool for Arguments {
         self.options.timeout.take_if(|time| time.is_zero());
         self.options.element |= matches!(self.action, Action::GetProperty(_) | Action::SetProperty(_));
         if !matches!(self.action, Action::ShowDigests | Action::Run(_)) {
-            return line.refuse_others();
+            let refused = line.refuse_others();
+            // earlier releases end the list with an empty line
+            let trim = |failure: Failure| Failure::usage(failure.reason.trim_end());
+            return if release.has(ResourceToolChecksOptions) { refused.map_err(trim) } else { refused };
         }
         let parse = |word: &String| {
             pair(word).map_err(|_| Failure::usage(format_args!("Error parsing '{word}' as a name=value pair")))

@@ -74,6 +74,9 @@ show 'crm_attribute -n stonith-enabled -v true && crm_verify -L; crm_verify -L -
 show 'crm_attribute -n stonith-timeout -v soon && crm_verify -L -V'
 show 'crm_attribute -n fencing-enabled -v false && crm_attribute -n no-quorum-policy -v fence && crm_verify -L -V'
 show "cibadmin -D -X '<primitive id=\"power\"/>' && crm_verify -L -V"
+show 'sed -i "s/replicas=/replicas-per-host=\"2\" &/" cib.xml && crm_verify -L -V'
+show "crm_simulate -L -S -O run > /dev/null && cibadmin -R -x run && cibadmin -D -X '<primitive id=\"power\"/>' && crm_verify -L -V"
+show 'sed -i "s/ validate-with=.[^ ]*//" cib.xml && crm_simulate -x cib.xml 2> /dev/null'
 for option in enable-startup-probes concurrent-fencing stop-orphan-resources cancel-removed-actions; do
   show "crm_attribute -n $option -v false && crm_verify -L -V"
 done

@@ -6,11 +6,25 @@
 use super::{container::Containers, create_generated, remote::connection_definition, to_map};
 use crate::{Bundle, Definition, Discovery, Entry, Kind, Operation, Replica, RscFlags, RscId, Scores, Status};
 use core_cib_model::values::INFINITY;
+use core_types::{Change, Level};
 use core_xml::{Element, sanitize_id};
 use std::collections::BTreeMap;
 
 /// Preference of a bundle's resource for the node inside its own container.
 const OWN_NODE_SCORE: i32 = 500;
+
+/// Handles a bundle whose `control-port` leaves room for one replica on a host, although it is configured for more.
+fn report_single_replica(status: &mut Status, rsc: RscId) {
+    let id = &status[rsc].id;
+    if status.has(Change::ControlPortEndsUniqueness) {
+        let text = format!("Using replicas-per-host=1 for {id} because specifying control-port requires it");
+        status.log.report(Level::Warning, "valid_network", text);
+        status[rsc].flags.remove(RscFlags::UNIQUE);
+    } else {
+        let text = format!("Specifying the 'control-port' for {id} requires 'replicas-per-host=1'");
+        status.log.report(Level::Error, "valid_network", text);
+    }
+}
 
 /// Creates the resources of a bundle. Returns `None` if it is invalid, such as with a primitive but no network.
 pub(super) fn read_bundle(status: &mut Status, rsc: RscId, element: Element) -> Option<()> {
@@ -22,9 +36,10 @@ pub(super) fn read_bundle(status: &mut Status, rsc: RscId, element: Element) -> 
     }
     let mut clone = None;
     if let Some(primitive) = status.input.cib.child(element, Some("primitive")) {
+        let wanted_per_host = containers.per_host;
         containers.add_executor()?;
-        if containers.per_host == 1 && status.has(core_types::Change::ControlPortEndsUniqueness) {
-            status[rsc].flags.remove(RscFlags::UNIQUE);
+        if containers.per_host != wanted_per_host {
+            report_single_replica(status, rsc);
         }
         clone = Some(clone_primitive(status, rsc, &containers, primitive)?);
     }
