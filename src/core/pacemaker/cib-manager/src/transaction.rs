@@ -2,7 +2,7 @@
 
 use super::context::RequestContext;
 use super::{Manager, messages};
-use core_cib::{Access, Cib, CibError, Failure, Operation, Versioning};
+use core_cib::{Access, Cib, CibError, Failure, Operation, Transaction};
 use core_types::Level;
 use core_xml::{Document, compare_versions};
 use std::cmp::Ordering;
@@ -30,20 +30,20 @@ impl Manager {
         let message = context.request;
         let transaction =
             messages::call_data(message).filter(|data| message.name(*data) == Some(messages::TRANSACTION));
-        let mut cib = self.cib.clone();
+        let mut working = Transaction::begin(&self.cib);
         for request in message.children(transaction.ok_or(CibError::Invalid)?) {
             if message.name(request) == Some(messages::COMMAND) {
-                self.perform_in_transaction(&mut cib, context, &message.extract(request))?;
+                self.perform_in_transaction(&mut working, context, &message.extract(request))?;
             }
         }
-        Ok(cib)
+        Ok(working.into_result())
     }
 
-    /// Performs one request of a transaction on `cib`, and logs a failure. Refuses upgrades, requests that name a node,
+    /// Performs one request of a transaction on `working`, and logs a failure. Refuses upgrades, requests that name a node,
     /// and operations that transactions do not support.
     fn perform_in_transaction(
         &mut self,
-        cib: &mut Cib,
+        working: &mut Transaction,
         context: &RequestContext<'_>,
         request: &Document,
     ) -> Result<(), CibError> {
@@ -58,8 +58,7 @@ impl Manager {
             }
             let part = RequestContext::of(request, operation, context.system);
             let access = self.access(&part).map(Access::for_all_nodes);
-            let changed = cib.change(&part.change_request(access.as_ref()), Versioning::Managed, context.system.host);
-            changed.map(drop).map_err(|failure| failure.error)
+            working.perform(&part.change_request(access.as_ref()), context.system.host).map_err(|failure| failure.error)
         });
         result.inspect_err(|error| {
             let (client, origin) = (context.client, context.origin);

@@ -1,7 +1,7 @@
 //! Texts and digests on hosts with pacemaker 2.1.8 or later. The digests are from `cibadmin` of Debian 13.
 
 use core_cib::stored::{Digest, store, verify};
-use core_cib::{CallOptions, Cib, CibError, Operation, Origin, Request, Schemas, Upgraded, Versioning};
+use core_cib::{CallOptions, Cib, CibError, Operation, Origin, Request, Schemas, Transaction, Upgraded, Versioning};
 use core_cib_manager::{Action, Manager, Now, Setup, System};
 use core_cib_model::values::DateTime;
 use core_types::Release;
@@ -151,4 +151,34 @@ fn a_release_accepts_feature_sets_up_to_its_own() {
         perform(release, Operation::Modify, CallOptions::empty(), "<cib crm_feature_set='3.20.0'/>").map(drop)
     };
     assert_eq!([raise("2.1.11"), raise("3.0.0")], [Err(CibError::FeatureSet), Ok(())]);
+}
+
+#[test]
+fn each_request_after_the_first_change_of_a_transaction_counts_since_3_0_4() {
+    let version_after = |release: &str, parts: &[&str]| {
+        let start =
+            "<cib validate-with='none' epoch='1' num_updates='5'><configuration><a/></configuration><status/></cib>";
+        let mut working = Transaction::begin(&Cib::new(parse(start)).unwrap());
+        for data in parts.iter().map(|part| parse(part)) {
+            let request = Request {
+                operation: Operation::Modify,
+                section: None,
+                options: CallOptions::empty(),
+                data: Some((&data, data.root())),
+                digest: None,
+                origin: Origin::default(),
+                access: None,
+                newest_schema: None,
+            };
+            working.perform(&request, &HostOf(release.parse().unwrap())).unwrap();
+        }
+        let cib = working.into_result().into_document();
+        ["epoch", "num_updates"].map(|name| cib.integer(cib.root(), name).unwrap())
+    };
+
+    let (nothing, status, setting) = ("<status/>", "<status n='1'/>", "<a n='1'/>");
+    assert_eq!(version_after("3.0.3", &[nothing, status, nothing]), [1, 6]);
+    assert_eq!(version_after("3.0.4", &[nothing, status, nothing]), [1, 7]);
+    assert_eq!(version_after("3.0.3", &[setting, status]), [2, 1]);
+    assert_eq!(version_after("3.0.4", &[setting, status]), [3, 0]);
 }

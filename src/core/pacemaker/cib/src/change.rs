@@ -377,7 +377,7 @@ impl Cib {
     }
 
     /// Increments a part of the version, such as `epoch` (`cib_update_counter()`). A missing part becomes 1.
-    fn increment(&mut self, field: &str) {
+    pub(crate) fn increment(&mut self, field: &str) {
         let root = self.document.root();
         let next = self.document.integer(root, field).map_or(1, |value| value.saturating_add(1));
         self.document.set_attribute(root, field, &next.to_string());

@@ -21,6 +21,7 @@ mod query;
 pub mod schema;
 mod section;
 pub mod stored;
+mod transaction;
 mod xpath;
 
 pub use access::{Access, Decision, Permission, Sight};
@@ -33,6 +34,7 @@ pub use merge::merge_into;
 pub use options::{Options, properties};
 pub use query::Answer;
 pub use section::{find as find_section, part_of, xpath as section_xpath};
+pub use transaction::Transaction;
 
 pub use core_messages::cib::{CallOptions, CibError, Operation};
 use core_types::Release;

@@ -205,6 +205,8 @@ changes! {
     XPathsSelectAttributes: [3, 0, 1];
     /// A replacement may select the whole CIB with an XPath.
     XPathsReplaceRoot: [3, 0, 4];
+    /// After a transaction's first change, each of its requests raises the version, even one that changes nothing.
+    TransactionsCountAllRequests: [3, 0, 4];
     /// A version in a patch needs all three parts. A patch for a later version fails like any other that does not fit.
     PatchVersionsAreStrict: [3, 0, 2];
     /// `cibadmin --update-status` has a client name of its own, whose changes do not make the nodes join again.
