@@ -62,8 +62,8 @@ pub struct Change {
     pub configuration: bool,
     /// Whether anything changed that a restart must keep.
     pub is_stored: bool,
-    /// Whether a setting changed although the epochs stayed. Upstream does not count attributes of the root, new elements without
-    /// attributes, and before 3.0 what `CAN_CREATE` adds.
+    /// Whether a setting changed although the epochs stayed. Upstream does not count attributes of the root, and before 2.1.9
+    /// neither new elements without attributes nor what `CAN_CREATE` adds.
     pub lacks_epoch: bool,
 }
 
@@ -251,6 +251,9 @@ impl Cib {
         self.document.strip_text(root);
         if !release.has(Since::IncrementsOnRequest) {
             self.evaluate_increments(request.operation);
+        }
+        if release.has(Since::AllAdditionsCount) {
+            self.document.count_new_nodes();
         }
         if versioning == Versioning::Managed && self.document.is_dirty() {
             self.document.raise_version();

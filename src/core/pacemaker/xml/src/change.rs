@@ -356,6 +356,15 @@ impl Document {
         copy
     }
 
+    /// Counts all new nodes as changes, also those from [`Document::append_element`] that have no attributes.
+    pub fn count_new_nodes(&mut self) {
+        for touched in self.touched() {
+            if let Touched::Created(node) = touched {
+                self.mark_dirty(node);
+            }
+        }
+    }
+
     /// Replaces a node by a copy without marking anything. The old node is kept while changes are tracked.
     pub(crate) fn replace_unmarked(&mut self, node: Element, from: &Document, top: Element) -> Element {
         let new = self.copy(from, top);

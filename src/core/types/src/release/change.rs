@@ -75,8 +75,8 @@ changes! {
     SyncCanBeForced: [3, 0, 4];
     /// A modification of the CIB can no longer remove attributes with `__delete__`.
     MixedUpdatesAreGone: [3, 0, 0];
-    /// An element that a modification adds with `cib_can_create` counts as a change of the configuration.
-    AllAdditionsCount: [3, 0, 0];
+    /// An element that a modification adds with `cib_can_create`, or that has no attributes, counts as a change.
+    AllAdditionsCount: [2, 1, 9];
     /// The metadata that pacemaker makes for agents has no document type, and its times have units.
     MadeMetadataHasUnits: [3, 0, 0];
     /// The executor sets `OCF_OUTPUT_FORMAT` itself, so that agents on remote nodes have it, too.
@@ -161,7 +161,9 @@ changes! {
     /// `crm_verify` reports problems as errors of its output, ignores those of the cluster's state, and has a new summary.
     VerifyListsProblems: [3, 0, 0];
     /// `cibadmin` shows neither an invalid file nor what a user may not create. A report of a failure has `object-type`.
-    RefusalsAreShort: [3, 0, 0];
+    RefusalsAreShort: [2, 1, 8];
+    /// `crm_resource` says so if it cannot read the CIB.
+    UnreadCibIsReported: [3, 0, 0];
     /// A failed connection to a daemon is one line of a tool, and a missing answer of the controller counts as unsatisfied.
     ConnectionErrorsAreShort: [3, 0, 0];
     /// `crm_resource` lists the class `service` before `lsb`, and reports a list without agents as an error of its output.

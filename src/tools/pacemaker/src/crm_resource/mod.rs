@@ -24,7 +24,7 @@ use clap::Args;
 use core_messages::{exit, results::Code};
 use core_status::{NodeIndex, RscFlags, RscId, Status};
 use core_types::{
-    Change::{ResourceToolChecksOptions, ResourceToolHasNewWords},
+    Change::{ResourceToolChecksOptions, UnreadCibIsReported},
     Release,
 };
 use core_xml::Document;
@@ -83,7 +83,7 @@ fn refused(code: Code) -> Failure {
 
 /// Does the same for the query of the whole CIB.
 fn unreadable(code: Code, output: &mut Output, release: Release) -> Failure {
-    if release.has(ResourceToolHasNewWords) {
+    if release.has(UnreadCibIsReported) {
         output.error(format_args!("{}: {code}", wait::LOST));
     }
     refused(code)

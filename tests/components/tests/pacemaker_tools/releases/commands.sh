@@ -34,6 +34,9 @@ show "cibadmin -Q -e -A '//node/@id'"
 show "cibadmin -M -A '$db/@description' -X '<primitive id=\"db\" description=\"new\"/>' && cibadmin -Q -n -A '$db'"
 show "cibadmin -P -X '<diff format=\"2\"><version><source admin_epoch=\"0\" epoch=\"9\" num_updates=\"0\"/></version></diff>'"
 show "crm_resource -r db --element -d description && cibadmin -Q -n -A '$db'"
+show "cibadmin -M -c -o nodes -X '<node id=\"3\" uname=\"three\"/>' && cibadmin -Q -n"
+show "cibadmin -C -o configuration -X '<acls/>' && cibadmin -M -c -o tags -X '<tags/>' && cibadmin -Q -n"
+show "cibadmin -C -o nodes -X '<node id=\"1\"/>'"
 show 'crm_resource --locate'
 show 'crm_resource -r db --digests'
 show 'crm_resource --validate -r db --class ocf'
