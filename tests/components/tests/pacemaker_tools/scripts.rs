@@ -51,6 +51,10 @@ fn structure(text: &str) -> Vec<String> {
 
 #[test]
 fn agents_have_the_parameters_and_actions_of_debians() {
+    // Releases after Debian's have added a parameter to controld, and an interval to the monitor of remote.
+    const LATER_CHANGES: &str = r#"/<parameter name="allow_fencing_disabled"/,/<.parameter>/d
+        s,name="monitor" *timeout="30s" */>,name="monitor" timeout="30s" interval="30s"/>,"#;
+
     let Some(host) = host() else { return };
     for (folder, name, request) in [
         ("/usr/sbin", "fence_legacy", "echo action=metadata | AGENT"),
@@ -60,8 +64,7 @@ fn agents_have_the_parameters_and_actions_of_debians() {
     ] {
         let [expected, found] = [folder, SCRIPTS].map(|folder| {
             let request = request.replace("AGENT", &format!("OCF_ROOT=/usr/lib/ocf {folder}/{name}"));
-            // 3.0.2 has added this parameter
-            let request = format!("{request} | sed '/<parameter name=.allow_fencing_disabled/,/<.parameter>/d'");
+            let request = format!("{request} | sed '{LATER_CHANGES}'");
             structure(&shell(&host, &request).stdout)
         });
         assert!(expected.len() > 10);
