@@ -36,7 +36,10 @@ static void policies(void)
 	T(sam_initialize(0, 0x20 | SAM_RECOVERY_POLICY_QUIT));
 	T(sam_initialize(0, SAM_RECOVERY_POLICY_RESTART));
 	T(sam_initialize(0, SAM_RECOVERY_POLICY_RESTART));
+#ifndef DEBIAN_TESTING
+	/* Two mistakes at once. From 3.1.10 on, upstream reports the other one. */
 	T(sam_initialize(0, 77));
+#endif
 	T(sam_finalize());
 	T(sam_finalize());
 	T(sam_initialize(0, SAM_RECOVERY_POLICY_RESTART));

@@ -62,6 +62,12 @@ fn prepare_for_hosts() -> Result<()> {
     for directory in ["/var/lib/corosync", "/var/log/corosync"] {
         fs::create_dir_all(directory).map_err(|error| format!("{directory}: {error}"))?;
     }
+
+    // The programs of liblrmd start it, and its package can't be installed beside Pacemaker's.
+    let remoted = Path::new("usr/sbin").join(layout::REMOTE_DAEMON);
+    fs::copy(layout::target()?.join("debian").join(&remoted), Path::new("/").join(&remoted))
+        .map_err(|error| format!("{}: {error}", remoted.display()))?;
+
     members::record_release(Path::new("/"))
 }
 

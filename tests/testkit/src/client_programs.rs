@@ -25,6 +25,17 @@ const HOST_FILES: [&str; 2] = ["capi-tests", "tests/components/tests/execd/agent
 /// A source with this word needs what pacemaker 3.0 has removed or keeps internal.
 const ONLY_2_1: &str = "T_ONLY_2_1";
 
+/// Returns whether a program's output must equal that of this machine's reference.
+fn is_compared(program: &Program) -> bool {
+    let lines = include_str!("../../../capi-tests/debian-testing.txt").lines().filter(|line| !line.starts_with('#'));
+    let is_listed = lines.flat_map(str::split_whitespace).any(|name| name == program.binary);
+    !(is_listed && xtask::generation::is_debian_testing())
+}
+
+fn has_ended(outcome: &Outcome) -> bool {
+    outcome.stdout.lines().any(|line| line == "end")
+}
+
 /// Returns a program outside `capi-tests` that runs on the hosts of the folder `group`. `test_folder` has it in `tests/programs`.
 #[must_use]
 pub fn own_program(test_folder: &str, group: &str, name: &str, argument: &str) -> Program {
@@ -114,15 +125,16 @@ impl ClientPrograms {
         }
     }
 
-    /// Runs all programs. They share a host and its daemons, unless one needs new ones or has ended them.
-    fn run(&self, libraries: Option<&Path>, daemons: &Daemons) -> Vec<Outcome> {
+    /// Runs programs. They share a host and its daemons, unless one needs new ones or has ended them.
+    fn run(&self, programs: &[Program], libraries: Option<&Path>, daemons: &Daemons) -> Vec<Outcome> {
         let shared = profile_folder().with_file_name("");
-        let system = self.generation.is_3().then(|| System { root: self.generation.root.clone(), shared });
+        let root = &self.generation.root;
+        let system = (root != Path::new("/")).then(|| System { root: root.clone(), shared });
         let scripts = self.folder.join("capi-tests").join(self.group);
         let start =
             || Service::pacemaker_on(system.as_ref(), self.group, daemons, &scripts).expect("a host with daemons");
         let (mut kept, mut outcomes) = (None::<Service>, Vec::new());
-        for program in &self.programs {
+        for program in programs {
             let is_fresh = needs_fresh_daemon(&program.source);
             let mut service = kept.take().filter(|_| !is_fresh).unwrap_or_else(start);
             outcomes.push(program.run(&self.folder, service.host(), libraries).expect("nsenter runs"));
@@ -134,7 +146,8 @@ impl ClientPrograms {
     /// Returns the output of each program with Systole's libraries and daemon.
     #[must_use]
     pub fn run_on_systole(&self) -> Vec<String> {
-        self.run(Some(&self.folder), &self.daemons(true)).into_iter().map(|outcome| outcome.stdout).collect()
+        let outcomes = self.run(&self.programs, Some(&self.folder), &self.daemons(true));
+        outcomes.into_iter().map(|outcome| outcome.stdout).collect()
     }
 
     /// Fails if a program does not reach its end with the reference, or prints something else with Systole's parts. Returns the
@@ -142,23 +155,30 @@ impl ClientPrograms {
     #[track_caller]
     pub fn assert_same(&self) -> BTreeMap<String, String> {
         let reference = self.daemons(false);
-        let expected = self.run(None, &reference);
+        let (compared, others): (Vec<_>, Vec<_>) = self.programs.iter().cloned().partition(is_compared);
+        let expected = self.run(&compared, None, &reference);
         let mut report = String::new();
-        for (program, Outcome { status, stdout, .. }) in self.programs.iter().zip(&expected) {
-            if !stdout.lines().any(|line| line == "end") {
+        for (program, outcome @ Outcome { status, stdout, .. }) in compared.iter().zip(&expected) {
+            if !has_ended(outcome) {
                 report += &format!("{}: the reference ends early, with {status}:\n{stdout}", program.name);
             }
         }
         let own = has_daemon(self.group).then(|| ("Systole's", self.daemons(true)));
         for (whose, daemons) in [("the reference's", reference)].into_iter().chain(own) {
-            let found = self.run(Some(&self.folder), &daemons);
-            for ((program, expected), found) in self.programs.iter().zip(&expected).zip(&found) {
+            let found = self.run(&compared, Some(&self.folder), &daemons);
+            for ((program, expected), found) in compared.iter().zip(&expected).zip(&found) {
                 if !is_same_outcome(expected, found) {
                     report += &format!("{}, with {whose} daemon:\n{}", program.name, difference(expected, found));
                 }
             }
         }
+
+        let alone = self.run(&others, Some(&self.folder), &self.daemons(true));
+        for (program, outcome) in others.iter().zip(&alone).filter(|(_, outcome)| !has_ended(outcome)) {
+            report += &format!("{}: it ends early on Systole, with {}\n", program.name, outcome.status);
+        }
         assert!(report.is_empty(), "{report}");
-        self.programs.iter().zip(expected).map(|(program, outcome)| (program.name.clone(), outcome.stdout)).collect()
+        let all = compared.iter().zip(expected).chain(others.iter().zip(alone));
+        all.map(|(program, outcome)| (program.name.clone(), outcome.stdout)).collect()
     }
 }

@@ -160,6 +160,7 @@ pub fn compile(source: &Path, include_tests: &Path, against: Against, output: &P
     };
     let mut command = Command::new(compiler);
     command.args([standard, "-Wall", "-O1", "-pipe", "-pthread", "-I"]).arg(include_tests);
+    command.args(xtask::generation::is_debian_testing().then_some("-DDEBIAN_TESTING"));
     if let Against::Systole { include, libdir } = against {
         command.arg("-I").arg(include).arg("-I").arg(include.join("pacemaker")).arg("-L").arg(libdir);
         // This also guards the program's own variables, to which the libraries write.

@@ -53,9 +53,10 @@ impl Service {
         Service::pacemaker_on(None, group, daemons, folder)
     }
 
-    /// Does the same as [`Service::pacemaker`], with this machine's system or with Debian 13. There, a CIB manager also
-    /// has ports for remote clients.
+    /// Does the same as [`Service::pacemaker`], with this machine's system or with Debian 13. With Pacemaker 3, a CIB
+    /// manager also has ports for remote clients.
     pub fn pacemaker_on(system: Option<&System>, group: &str, daemons: &Daemons, folder: &Path) -> io::Result<Service> {
+        let is_3 = system.is_some() || xtask::generation::is_debian_testing();
         let host = pacemaker::boot_system(system, &AGENTS)?;
         let script = folder.join(SCRIPT);
         if script.exists() {
@@ -64,13 +65,13 @@ impl Service {
                 return Err(io::Error::other(format!("{SCRIPT}: {made:?}")));
             }
         }
-        if system.is_some() && group == "cib" {
+        if is_3 && group == "cib" {
             pacemaker::enable_remote_cib_login(&host)?;
         }
         let running = match group {
             "lrmd" => vec![start_executor(&host, &daemons.executor)?],
             "cib" => start_cib_manager(&host, daemons)?,
-            "stonithd" => start_fencer(&host, daemons, if system.is_some() { "-s" } else { "-c" })?,
+            "stonithd" => start_fencer(&host, daemons, if is_3 { "-s" } else { "-c" })?,
             "crmcluster" => vec![pacemaker::corosync(&host, &daemons.corosync.display().to_string())?],
             _ => Vec::new(),
         };
