@@ -81,6 +81,14 @@ impl Scripts {
         Ok(())
     }
 
+    /// Records the release of Debian's Corosync. Only `preinst` can tell an upgrade from a new installation after a removal.
+    fn record_corosync(&mut self) {
+        for script in ["preinst", "postinst"] {
+            self.add(script, include_str!("recording-corosync"));
+        }
+        self.add("postrm", "[ \"$1\" != remove ] || rm -f @UNENCRYPTED@\n");
+    }
+
     /// Returns the files of a package's scripts, to be installed below the folder `tree`.
     pub(super) fn into_items(self, package: &str, tree: &Path) -> impl Iterator<Item = Item> {
         self.0.into_iter().map(move |(name, text)| {
@@ -140,7 +148,7 @@ pub(super) fn items(package: &Package, tree: &Path) -> Result<Vec<Item>> {
     }
     if package.needs_corosync_release() {
         items.push(text("DEBIAN/triggers", "interest-noawait /etc/corosync\n"));
-        scripts.add("postinst", include_str!("recording-corosync"));
+        scripts.record_corosync();
     }
     scripts.add("postinst", include_str!("linking"));
     scripts.add("prerm", include_str!("unlinking"));
@@ -181,4 +189,46 @@ pub(super) fn all_shlibs() -> String {
 /// Returns the name of Debian's package with a library, such as `libpe-rules26`.
 pub(super) fn library_package((name, version): (&str, &str)) -> String {
     format!("lib{}{}", name.replace('_', "-"), layout::major(version))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::install::install_item;
+    use std::process::Command;
+
+    const ENFORCING: &str = "enforce_encryption";
+
+    /// Runs steps such as `preinst upgrade`, each with the features of Debian's Corosync. Returns whether encryption is kept off.
+    fn is_kept_off(steps: &[(&str, &str)]) -> bool {
+        let directory = tempfile::tempdir().expect("a temporary directory");
+        let mut scripts = Scripts::default();
+        scripts.record_corosync();
+
+        for (step, features) in steps {
+            let program = Content::Text(format!("#!/bin/sh\necho {features}\n"));
+            install_item(&Item::new(directory.path().join("corosync"), program, 0o755)).unwrap();
+
+            let (name, event) = step.split_once(' ').unwrap();
+            let text = scripts.0[name].replace("@RECORD@", "./record").replace("@UNENCRYPTED@", "./keep");
+            let text = text.replace("dpkg-divert --truename /usr/sbin/corosync", "echo ./corosync");
+            let status = Command::new("sh").args(["-c", &text, name, event, "0.4.0"]).current_dir(&directory).status();
+            assert!(status.unwrap().success(), "{step}");
+        }
+        directory.path().join("keep").exists()
+    }
+
+    #[test]
+    fn an_upgrade_keeps_encryption_off_whether_corosync_changes_before_or_after_it() {
+        assert!(is_kept_off(&[("preinst upgrade", ""), ("postinst configure", ENFORCING)]));
+        assert!(is_kept_off(&[("preinst upgrade", ""), ("postinst configure", ""), ("postinst triggered", ENFORCING)]));
+    }
+
+    #[test]
+    fn a_new_installation_encrypts_whatever_was_installed_before() {
+        let [unpack, configure] = [("preinst install", ENFORCING), ("postinst configure", ENFORCING)];
+        assert!(!is_kept_off(&[unpack, configure]));
+        assert!(!is_kept_off(&[unpack, ("preinst upgrade", ENFORCING), configure]));
+        assert!(!is_kept_off(&[("preinst upgrade", ""), ("postrm remove", ""), unpack, configure]));
+    }
 }

@@ -26,10 +26,13 @@ fn write_files(distribution: &Path, destination: &Path, record: &Path, keep_unen
     let write = |file: &Path, text| install_item(&Item::new(file.to_owned(), Content::Text(text), 0o644));
     let Some(banner) = ask(distribution).filter(|text| !text.contains(OWN_BUILD)) else { return Ok(()) };
 
-    // A daemon without a record does not encrypt by default, and neither do the peers that it has worked with.
-    let has_run_unencrypted = !record.exists() && ask(destination).is_some_and(|text| text.contains(OWN_BUILD));
-    let release = CorosyncRelease::select(None, Some(&banner), false).map_err(|error| error.to_string())?;
-    if has_run_unencrypted && release.default_encryption() == DefaultEncryption::On {
+    let read = |text: &str| CorosyncRelease::select(None, Some(text), false).map_err(|error| error.to_string());
+    let encrypts = |release: CorosyncRelease| release.default_encryption() == DefaultEncryption::On;
+    let release = read(&banner)?;
+
+    // The peers expect the default of the daemon that is being upgraded.
+    let earlier = ask(destination).filter(|text| text.contains(OWN_BUILD)).as_deref().map(read).transpose()?;
+    if encrypts(release) && earlier.is_some_and(|earlier| !encrypts(earlier)) {
         write(keep_unencrypted, String::new())?;
         println!(
             "note: unlike Corosync {}, this node still does not encrypt by default; remove {} to change that",
@@ -47,9 +50,11 @@ mod tests {
 
     const ENFORCING: &str = "version '3.2.0' enforce_encryption";
     const OWN: &str = "version '3.1.7' (Systole 0.4.0)";
+    const OWN_ENCRYPTING: &str = "version '3.2.0' (Systole 0.5.0) default_encryption";
 
-    /// Installs twice. Returns the record, and whether the default stays off.
-    fn install(distribution: &str, earlier: Option<&str>) -> (Option<String>, bool) {
+    /// Installs once for each pair of the distribution's daemon and the one at the destination. Returns the record, and whether the
+    /// default stays off.
+    fn install(steps: &[(&str, Option<&str>)]) -> (Option<String>, bool) {
         let directory = tempfile::tempdir().expect("a temporary directory");
         let [system, own, record, keep] = ["system", "own", "record", "keep"].map(|name| directory.path().join(name));
         let create = |path: &Path, banner: &str| {
@@ -57,8 +62,8 @@ mod tests {
             install_item(&Item::new(path.to_owned(), Content::Text(script), 0o755)).unwrap();
         };
 
-        create(&system, distribution);
-        for installed in [earlier, Some(OWN)] {
+        for (distribution, installed) in steps {
+            create(&system, distribution);
             if let Some(banner) = installed {
                 create(&own, banner);
             }
@@ -68,11 +73,12 @@ mod tests {
     }
 
     #[test]
-    fn only_an_upgrade_of_a_daemon_without_a_record_keeps_encryption_off() {
+    fn only_an_upgrade_of_a_daemon_that_has_not_encrypted_keeps_encryption_off() {
         let recorded = Some(format!("{ENFORCING}\n"));
-        assert_eq!(install(ENFORCING, None), (recorded.clone(), false));
-        assert_eq!(install(ENFORCING, Some(OWN)), (recorded, true));
-        assert!(!install("version '3.1.9'", Some(OWN)).1);
-        assert_eq!(install(OWN, Some(OWN)), (None, false));
+        assert_eq!(install(&[(ENFORCING, None), (ENFORCING, Some(OWN_ENCRYPTING))]), (recorded.clone(), false));
+        assert_eq!(install(&[(ENFORCING, Some(OWN))]), (recorded.clone(), true));
+        assert_eq!(install(&[("version '3.1.7'", None), (ENFORCING, Some(OWN))]), (recorded, true));
+        assert!(!install(&[("version '3.1.9'", Some(OWN))]).1);
+        assert_eq!(install(&[(OWN, Some(OWN))]), (None, false));
     }
 }
