@@ -4,7 +4,6 @@
 use crate::handle::connection;
 use capi_ffi::guard;
 use core_types::CsError;
-use corosync_client::REQUEST_MAX;
 use std::ffi::c_void;
 
 /// Allocates a buffer for messages of up to `size` bytes.
@@ -59,9 +58,6 @@ unsafe extern "C-unwind" fn cpg_zcb_free(handle: u64, buffer: *mut c_void) -> u3
 unsafe extern "C-unwind" fn cpg_zcb_mcast_joined(handle: u64, guarantee: u32, msg: *mut c_void, msg_len: usize) -> u32 {
     guard(|| {
         let connection = connection(handle)?;
-        if msg_len > REQUEST_MAX {
-            return Err(CsError::TooBig);
-        }
         let size = connection.buffers.lock().get(&msg.addr()).copied();
         if size.is_some_and(|size| msg_len > size) {
             return Err(CsError::InvalidParam);

@@ -106,6 +106,19 @@ fn the_new_calls_and_options_print_what_upstreams_do() {
 }
 
 #[test]
+fn a_zero_copy_buffer_may_be_longer_than_a_request() {
+    in_namespaces("release_3_2::a_zero_copy_buffer_may_be_longer_than_a_request", || {
+        let directory = link_libraries();
+        Conf::default().write();
+        let daemon = Daemon::start_serving();
+
+        let build = format!("cc -I{INCLUDE} -o long_buffer {FIXTURES}/long_buffer.c libcpg.so.4");
+        run_script(&format!("{build}; timeout 100 ./long_buffer"), &directory.0);
+        daemon.stop(Signal::SIGTERM);
+    });
+}
+
+#[test]
 fn the_async_client_sets_reads_and_follows_extra_information() {
     in_namespaces("release_3_2::the_async_client_sets_reads_and_follows_extra_information", || {
         Conf::default().write();
