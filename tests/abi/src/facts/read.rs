@@ -154,8 +154,8 @@ impl Reader {
             let path = format!("{prefix}{}", text(&member["name"]));
             let nested = nested.take();
             if let Some(nested) = nested {
-                let prefix = if path == prefix { path.clone() } else { format!("{path}.") };
-                self.read_fields(header, record, &prefix, nested);
+                let separator = if path == prefix { "" } else { "." };
+                self.read_fields(header, record, &format!("{path}{separator}"), nested);
             }
             if path != prefix {
                 let spelled = if nested.is_some() { "" } else { type_of(member) };

@@ -251,7 +251,7 @@ unsafe extern "C-unwind" fn is_filtered(rsc: *mut Resource, ids: *mut GList, che
 unsafe extern "C-unwind" fn active_node(rsc: *const Resource, all: *mut c_uint, clean: *mut c_uint) -> *mut Node {
     // SAFETY: the module's contract
     let found = unsafe { Snapshot::of(rsc) }.map(|(snapshot, rsc)| (snapshot, snapshot.status.summarize_hosts(rsc)));
-    let summary = found.map(|(_, summary)| summary).unwrap_or_default();
+    let summary = found.map_or_default(|(_, summary)| summary);
     // SAFETY: null or places for the results
     unsafe {
         capi_ffi::set(all, summary.all.try_into().unwrap_or(c_uint::MAX));
