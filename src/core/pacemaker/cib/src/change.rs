@@ -206,6 +206,8 @@ impl Cib {
         let is_evaluated = is_requested || !schemas.release().has(Since::IncrementsOnRequest);
         let increments = if is_evaluated { Increments::Evaluated } else { Increments::Stored };
         let by_xpath = request.options.contains(CallOptions::XPATH);
+        let matches_nothing = section::matches_nothing(request.section, schemas.release());
+        let data_name = request.data.and_then(|(data, element)| data.name(element));
         match request.operation {
             Operation::Bump => self.increment("epoch"),
             Operation::Erase => self.erase(schemas.release()),
@@ -222,6 +224,11 @@ impl Cib {
             Operation::Modify | Operation::Replace | Operation::Delete if by_xpath => {
                 self.perform_at_xpath(request, increments, schemas.release())?;
             }
+            Operation::Modify if matches_nothing => return Err(CibError::Invalid.into()),
+            Operation::Replace if matches_nothing && request.section != data_name => {
+                return Err(CibError::Invalid.into());
+            }
+            Operation::Delete if matches_nothing && data_name.is_some() => {}
             Operation::Modify => self.modify(request, increments, schemas.release())?,
             Operation::Create => self.create(request, increments, schemas.release())?,
             Operation::Replace => self.replace(request)?,
@@ -459,10 +466,12 @@ impl Cib {
         let (data, element) = request.data.ok_or(CibError::Invalid)?;
         let name = data.name(element).unwrap_or_default();
         let is_whole_cib = matches!(request.section, None | Some("all" | "cib")) || name == "cib";
-        if is_whole_cib {
+        let matches_nothing = section::matches_nothing(request.section, release);
+        if is_whole_cib && !matches_nothing {
             return Ok(self.modify(&Request { section: None, ..*request }, increments, release)?);
         }
-        let section = section::find(&self.document, request.section).ok_or(CibError::Invalid);
+        let section =
+            section::find(&self.document, request.section).filter(|_| !matches_nothing).ok_or(CibError::Invalid);
         let added = if Some(name) == request.section { data.elements(element).collect() } else { vec![element] };
         let mut merger = Merger::new(increments);
         for element in added {

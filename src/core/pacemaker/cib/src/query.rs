@@ -31,6 +31,10 @@ impl Cib {
         if options.contains(CallOptions::XPATH) {
             return self.query_xpath(section.unwrap_or_default(), options, release);
         }
+        if section::matches_nothing(section, release) {
+            return Err(CibError::NotFound.into());
+        }
+
         let element = section::find(&self.document, section).ok_or(CibError::NotFound)?;
         Ok(if options.contains(CallOptions::NO_CHILDREN) {
             Answer::Made(self.copy_without_children(element))

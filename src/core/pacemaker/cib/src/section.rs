@@ -1,6 +1,7 @@
 //! The sections of a CIB (`lib/common/cib.c`).
 
 use crate::Cib;
+use core_types::{Change, Release};
 use core_xml::{Document, Element};
 
 /// Sections under `/cib/configuration`. `status` and `configuration` itself are under `/cib`.
@@ -17,7 +18,7 @@ const IN_CONFIGURATION: [&str; 10] = [
     "alerts",
 ];
 
-/// Returns the element names on the path from the root to a section. An unknown name selects the whole CIB, as in the reference.
+/// Returns the element names on the path from the root to a section. An unknown name selects the whole CIB.
 pub(crate) fn path(section: Option<&str>) -> Vec<&str> {
     match section {
         Some(name @ ("status" | "configuration")) => vec![name],
@@ -29,6 +30,12 @@ pub(crate) fn path(section: Option<&str>) -> Vec<&str> {
 /// Returns whether a name is that of a section or of the whole CIB.
 fn is_known(section: Option<&str>) -> bool {
     !path(section).is_empty() || matches!(section, Some("cib" | "all"))
+}
+
+/// Returns whether a request's section is unknown to a release that does not take it for the whole CIB.
+pub(crate) fn matches_nothing(section: Option<&str>, release: Release) -> bool {
+    let is_unknown = section.is_some_and(|name| !name.eq_ignore_ascii_case("all")) && !is_known(section);
+    is_unknown && release.has(Change::UnknownSectionsMatchNothing)
 }
 
 /// Returns the XPath of a section, or `None` for an unknown one.

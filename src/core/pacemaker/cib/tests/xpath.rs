@@ -1,4 +1,4 @@
-//! Requests whose XPath selects an attribute or a comment. Each node must get the result that upstream's release gets.
+//! Requests for an attribute, a comment or an unknown section. Each node must get the result that upstream's release gets.
 
 use core_cib::{
     Access, Answer, CallOptions, Cib, CibError, Operation, Origin, Request, Schemas, Upgraded, Versioning,
@@ -143,4 +143,25 @@ fn an_older_release_refuses_what_would_lose_the_element() {
 fn an_older_release_follows_an_upstream_peer_that_deletes_the_element() {
     let deleted = perform(&request(Operation::Delete, "//primitive/@description", None), "3.0.0");
     assert_eq!(deleted, Ok(RESOURCES.replace(r#"<primitive id="db" description="old"/>"#, "")));
+}
+
+#[test]
+fn an_unknown_section_is_the_whole_cib_only_before_3_0_1() {
+    let data = parse("<primitive id='db'/>");
+    let has_changed = |operation, section, release: &str| {
+        let request = Request { options: CallOptions::NO_MTIME, ..request(operation, section, Some(&data)) };
+        let change = cib().change(&request, Versioning::Managed, &Host(release.parse().unwrap()));
+        change.map(|change| change.patch.is_some()).map_err(|failure| failure.error)
+    };
+    let is_found =
+        |section, release: &str| cib().query(Some(section), CallOptions::NO_MTIME, release.parse().unwrap()).is_ok();
+
+    for operation in [Operation::Create, Operation::Modify, Operation::Replace] {
+        assert!(has_changed(operation, "no-such", "3.0.0").is_ok());
+        assert_eq!(has_changed(operation, "no-such", "3.0.1"), Err(CibError::Invalid));
+    }
+    assert_eq!(has_changed(Operation::Delete, "no-such", "3.0.0"), Ok(true));
+    assert_eq!(has_changed(Operation::Delete, "no-such", "3.0.1"), Ok(false));
+    assert_eq!(has_changed(Operation::Replace, "primitive", "3.0.1"), Ok(true));
+    assert!(is_found("no-such", "3.0.0") && !is_found("no-such", "3.0.1") && is_found("all", "3.0.1"));
 }

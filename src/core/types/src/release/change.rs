@@ -205,6 +205,8 @@ changes! {
     IntervalsCountAllDays: [3, 0, 4];
     /// In a request to the CIB, an XPath that selects an attribute or a comment no longer means its element.
     XPathsSelectAttributes: [3, 0, 1];
+    /// In a request to the CIB, an unknown section no longer means the whole CIB.
+    UnknownSectionsMatchNothing: [3, 0, 1];
     /// A replacement may select the whole CIB with an XPath.
     XPathsReplaceRoot: [3, 0, 4];
     /// After a transaction's first change, each of its requests raises the version, even one that changes nothing.

@@ -2,7 +2,7 @@
 
 use super::{Text, constant, decode};
 use capi_ffi::pacemaker::{Logger, c_text, call, entry, log};
-use core_types::Level;
+use core_types::{Change, Level};
 use std::{
     ffi::{CStr, c_char, c_int, c_void},
     ptr::null,
@@ -141,9 +141,12 @@ unsafe extern "C-unwind" fn pcmk_cib_parent_name_for(name: Text) -> *const c_cha
     xpath.rsplit_once('/').filter(|(parent, _)| !parent.is_empty()).map_or(null(), |(parent, _)| constant(parent))
 }
 
-/// Returns a section's element, or the node itself for an unknown name.
+/// Returns a section's element. Before 3.0.1, an unknown name means the node itself.
 #[entry(on_panic = None)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_find_cib_element(cib: Option<Node>, name: Text) -> Option<Node> {
-    section_xpath(name).map_or(cib, |xpath| only_match(cib, &c_text(&format!("/{xpath}")), Level::Trace as c_int))
+    let Some(xpath) = section_xpath(name) else {
+        return cib.filter(|_| !pacemaker_client::nearest_release().has(Change::UnknownSectionsMatchNothing));
+    };
+    only_match(cib, &c_text(&format!("/{xpath}")), Level::Trace as c_int)
 }
