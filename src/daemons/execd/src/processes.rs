@@ -29,7 +29,9 @@ pub(crate) fn start(
     };
     let arguments: Vec<_> = invocation.arguments.iter().map(|argument| to_bytes(argument)).collect();
     let arguments: Vec<&OsStr> = arguments.iter().map(|argument| OsStr::from_bytes(argument)).collect();
-    let with_secrets = invocation.with_secrets(|resource, name| sys_agents::secret(resource, name).ok());
+    let with_secrets = invocation.with_secrets(|resource, name| {
+        sys_agents::secret(resource, name, sys_pacemaker_daemon::nearest_release()).ok()
+    });
     let with_secrets = with_secrets.ok_or(StartError::NoSecrets)?;
     if let Some(resource) = with_secrets.incomplete {
         logger.log(Level::Info, "action_launch_child", &stop_without_secrets_text(resource));

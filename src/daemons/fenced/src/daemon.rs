@@ -149,7 +149,10 @@ impl Daemon {
     /// Starts a fence agent. If that fails, reports its exit at once.
     fn start_agent(&self, run: RunId, agent: &Agent) {
         let mut secrets = Secrets::of_action(agent.action(), &agent.parameters);
-        let read = |name: &str| sys_agents::secret(&agent.device, name).ok().inspect(|value| secrets.add_stored(value));
+        let release = sys_pacemaker_daemon::nearest_release();
+        let read = |name: &str| {
+            sys_agents::secret(&agent.device, name, release).ok().inspect(|value| secrets.add_stored(value))
+        };
         let started = agent.input(read).and_then(|input| {
             let path = Path::new(&agent.path);
             let program = Program { path, arguments: &[], environment: &[], user: None, input: Input::Text(&input) };

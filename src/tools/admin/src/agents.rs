@@ -70,7 +70,7 @@ pub fn program(path: &str, arguments: &[&str]) -> Invocation {
 /// Starts a program, with the secrets that its variables refer to.
 pub fn start(invocation: &Invocation, input: Input<'_>) -> Result<Child, StartError> {
     let secrets = invocation
-        .with_secrets(|resource, name| sys_agents::secret(resource, name).ok())
+        .with_secrets(|resource, name| sys_agents::secret(resource, name, nearest_release()).ok())
         .ok_or(StartError::NoSecrets)?;
     let environment: Vec<_> = secrets
         .variables

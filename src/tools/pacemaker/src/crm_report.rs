@@ -45,7 +45,7 @@ fn informed_redactor(patterns: &[String]) -> io::Result<Redactor> {
     // Most clusters have no such directory. It has one directory per resource, with a file and a checksum per parameter.
     let resources = fs::read_dir(paths::SECRETS).into_iter().flatten().flatten();
     for file in resources.filter_map(|resource| fs::read_dir(resource.path()).ok()).flatten() {
-        redactor.learn_stored(core_agents::secret_line(&fs::read(file?.path())?));
+        redactor.learn_stored(core_agents::secret_in(&fs::read(file?.path())?, pacemaker_client::nearest_release()));
     }
     Ok(redactor)
 }

@@ -140,7 +140,7 @@ fn parameters_with_secrets(op: Op) -> Result<Vec<(CString, Option<CString>)>, No
         .filter(|(_, value)| value.as_ref().is_some_and(|value| value.as_bytes() == SECRET.as_bytes()))
     {
         let name = name.to_string_lossy();
-        match sys_agents::secret(&resource, &name) {
+        match sys_agents::secret(&resource, &name, pacemaker_client::nearest_release()) {
             Ok(secret) => *value = CString::new(secret).ok(),
             Err(error) => {
                 log!(Error, c"pcmk__substitute_secrets", "secret for rsc {resource} parameter {name}: {error:?}");

@@ -25,7 +25,7 @@ const TARGET: &str = "node1";
 /// Replaces placeholders by the secrets of a resource. A missing secret is logged.
 fn insert_secrets(resource: &str, parameters: &mut BTreeMap<String, String>) {
     for (name, value) in parameters.iter_mut().filter(|(_, value)| *value == SECRET) {
-        match sys_agents::secret(resource, name) {
+        match sys_agents::secret(resource, name, pacemaker_client::nearest_release()) {
             Ok(secret) => *value = from_vec(secret),
             Err(error) => {
                 log!(Warning, FUNCTION, "Could not read secret parameter {name} of {resource}: {error:?}");

@@ -42,7 +42,7 @@ pub use plugin::plugin_arguments;
 pub use process::{NOT_RUN, ProcessExit, StartError};
 pub use queues::ActionQueues;
 pub use secret::{
-    NO_SECRETS, SECRET, SecretEnvironment, is_signed, missing_secrets_text, runs_without_secrets, secret_line,
+    NO_SECRETS, SECRET, SecretEnvironment, is_signed, missing_secrets_text, runs_without_secrets, secret_in,
     stop_without_secrets_text,
 };
 pub use units::{

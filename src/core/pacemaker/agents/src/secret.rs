@@ -1,13 +1,13 @@
 //! Secret parameter values, which each node stores in files outside the CIB (`cibsecret`).
 
 use crate::agent::Invocation;
-use core_types::text::to_bytes;
+use core_types::{Change, Release, text::to_bytes};
 use md5::{Digest, Md5};
 use std::borrow::Cow;
 
 /// Placeholder for a secret value.
 pub const SECRET: &str = "lrm://";
-/// Maximum length of a secret in bytes.
+/// Maximum length of a secret in bytes before 3.0.1.
 const LINE_MAX: usize = 254;
 /// Reason for the failure of an agent without its secrets.
 pub const NO_SECRETS: &str = "Unable to load CIB secrets";
@@ -24,9 +24,13 @@ pub fn missing_secrets_text(resource: &str) -> String {
     format!("Considering {resource} unconfigured because unable to load CIB secrets")
 }
 
-/// Returns the secret in a file: its first line, cut to 254 bytes, without trailing blanks.
+/// Returns the secret in a file, without trailing blanks. Before 3.0.1, that is only the first line, cut to 254 bytes.
 #[must_use]
-pub fn secret_line(file: &[u8]) -> &[u8] {
+pub fn secret_in(file: &[u8], release: Release) -> &[u8] {
+    if release.has(Change::SecretsAreWholeFiles) {
+        return file.trim_ascii_end();
+    }
+
     let line = file.split(|byte| *byte == b'\n').next().unwrap_or_default();
     line[..line.len().min(LINE_MAX)].trim_ascii_end()
 }
@@ -107,10 +111,12 @@ mod tests {
     }
 
     #[test]
-    fn secrets_are_the_first_line_and_match_their_digest() {
-        assert_eq!(secret_line(b"pass word \t\nmore"), b"pass word");
-        assert_eq!(secret_line(b""), b"");
-        assert_eq!(secret_line(&[b'x'; 300]).len(), LINE_MAX);
+    fn secrets_are_the_first_line_before_3_0_1_and_match_their_digest() {
+        let [old, new] = ["3.0.0", "3.0.1"].map(|release| release.parse().unwrap());
+        assert_eq!(secret_in(b"pass word \t\nmore", old), b"pass word");
+        assert_eq!(secret_in(b"pass word \t\nmore\n", new), b"pass word \t\nmore");
+        assert_eq!(secret_in(b"", old), b"");
+        assert_eq!([old, new].map(|release| secret_in(&[b'x'; 300], release).len()), [LINE_MAX, 300]);
         assert!(is_signed(b"pass", b"1A1DC91C907325C69271DDF0C944BC72"));
         assert!(!is_signed(b"pass", b"1a1dc91c907325c69271ddf0c944bc73") && !is_signed(b"pass", b""));
     }

@@ -49,6 +49,8 @@ changes! {
     TotalTimeoutHasUnit: [2, 1, 8];
     /// The fencer's option `--stand-alone` only leaves out the CIB manager, and no longer the cluster.
     StandAloneFencerHasPeers: [3, 0, 0];
+    /// A secret is its whole file, and not only the first 254 bytes of the first line.
+    SecretsAreWholeFiles: [3, 0, 1];
     /// Fence agents no longer get the target's `nodeid`.
     NoNodeIdForAgents: [3, 0, 1];
     /// In a fencer's list of devices, the flags for `on` and `status` have other values.

@@ -158,18 +158,18 @@ pub enum SecretError {
 ///
 /// # Errors
 /// The secret can't be read or does not match its digest.
-pub fn secret(resource: &str, parameter: &str) -> Result<Vec<u8>, SecretError> {
+pub fn secret(resource: &str, parameter: &str, release: Release) -> Result<Vec<u8>, SecretError> {
     if [resource, parameter].iter().any(|name| name.is_empty() || !is_file_name(OsStr::new(name))) {
         return Err(SecretError::Unreadable);
     }
     let folder = Path::new(paths::SECRETS).join(resource);
-    let line = |name: &str| {
+    let read = |name: &str| {
         let file = read_limited(&folder.join(name)).map_err(|_| SecretError::Unreadable)?;
-        let line = core_agents::secret_line(&file).to_vec();
-        if file.is_empty() { Err(SecretError::Unreadable) } else { Ok(line) }
+        let value = core_agents::secret_in(&file, release).to_vec();
+        if file.is_empty() { Err(SecretError::Unreadable) } else { Ok(value) }
     };
-    let secret = line(parameter)?;
-    let digest = line(&format!("{parameter}.sign"))?;
+    let secret = read(parameter)?;
+    let digest = read(&format!("{parameter}.sign"))?;
     if core_agents::is_signed(&secret, &digest) { Ok(secret) } else { Err(SecretError::Corrupt) }
 }
 

@@ -179,7 +179,7 @@ impl Host for LocalHost {
     }
 
     fn secret(&self, resource: &str, parameter: &str) -> Option<Vec<u8>> {
-        sys_agents::secret(resource, parameter).ok()
+        sys_agents::secret(resource, parameter, pacemaker_client::nearest_release()).ok()
     }
 
     fn has_sbd(&self) -> bool {
