@@ -37,9 +37,9 @@ impl Upstream {
 
     /// Returns the file that programs link with. Its SONAME may be one that we do not know.
     fn library(&self, name: &str) -> Result<PathBuf> {
-        let directories = [&format!("usr/lib/{}-linux-gnu", std::env::consts::ARCH), "usr/lib64", "usr/lib"];
-        let mut paths =
-            directories.into_iter().map(|directory| self.root.join(directory).join(format!("lib{name}.so")));
+        let directories =
+            [xtask::layout::debian_libraries(&self.root), self.root.join("usr/lib64"), self.root.join("usr/lib")];
+        let mut paths = directories.into_iter().map(|directory| directory.join(format!("lib{name}.so")));
         paths.find(|path| path.exists()).ok_or_else(|| format!("{} has no lib{name}.so", self.root.display()))
     }
 
