@@ -2,6 +2,10 @@
 /* T_STORED few */
 #include "xml.h"
 
+#ifdef PACEMAKER_3
+#include <crm/common/schemas.h>
+#endif
+
 #define CIB(schema, resources) "<cib " schema " admin_epoch='0' epoch='1' num_updates='0'><configuration><crm_config/><nodes/>" \
 	"<resources>" resources "</resources><constraints/></configuration><status/></cib>"
 #define PRIMITIVE "<primitive id='p' class='ocf' provider='heartbeat' type='Dummy'><operations>" \

@@ -41,7 +41,7 @@ pub(crate) const RPM: [Requirement; 3] =
     [require("rpmbuild", "rpm"), require("debugedit", "debugedit"), require("eu-strip", "elfutils")];
 
 /// What the C programs in `capi-tests` need, beside [`STACK`].
-pub(crate) const C_PROGRAMS: [Requirement; 10] = [
+pub(crate) const C_PROGRAMS: [Requirement; 12] = [
     require("/usr/include/corosync/cpg.h", "libcpg-dev"),
     require("/usr/include/corosync/cfg.h", "libcfg-dev"),
     require("/usr/include/corosync/cmap.h", "libcmap-dev"),
@@ -52,10 +52,12 @@ pub(crate) const C_PROGRAMS: [Requirement; 10] = [
     require("/usr/include/pacemaker/crm/cib.h", "pacemaker-dev"),
     require("c++", "g++"),
     require("/usr/lib/ocf/resource.d/pacemaker/Stateful", "pacemaker-resource-agents"),
+    require("openssl", "openssl"),
+    require("valgrind", "valgrind"),
 ];
 
 /// What tests and benchmarks need, beside [`C_PROGRAMS`].
-pub(crate) const CHECK: [Requirement; 33] = [
+pub(crate) const CHECK: [Requirement; 31] = [
     require("gpg", "gpg"),
     require("gpg-agent", "gpg-agent"),
     require("curl", "curl"),
@@ -81,8 +83,6 @@ pub(crate) const CHECK: [Requirement; 33] = [
     require("zsh", "zsh"),
     require("fish", "fish"),
     require("pgrep", "procps"),
-    require("openssl", "openssl"),
-    require("valgrind", "valgrind"),
     require("/usr/include/uuid/uuid.h", "uuid-dev"),
     require("/usr/libexec/heartbeat/heartbeat", "heartbeat"),
     require("ifconfig", "net-tools"),

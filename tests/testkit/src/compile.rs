@@ -88,11 +88,19 @@ impl Program {
     pub(crate) fn run(&self, compiled: &Path, host: &Host, libraries: Option<&Path>) -> io::Result<Outcome> {
         let (sanitizer, binary) = (libraries.and(memory::sanitizer()), compiled.join(&self.binary));
         let mut command: Vec<&OsStr> = ENVIRONMENT.iter().map(OsStr::new).collect();
+        command.extend(reference_variable().filter(|_| libraries.is_none()));
         command.extend(sanitizer.iter().map(OsStr::new));
         command.push(binary.as_os_str());
         command.extend(self.argument.iter().flat_map(|words| words.split_whitespace()).map(OsStr::new));
         host.run(libraries, PROGRAM_SECONDS, &command)
     }
+}
+
+/// Returns the variable that the reference's libraries need on a host without a system bus. Those of 3.0.1 pass a null connection to
+/// libdbus, which would abort.
+#[must_use]
+pub fn reference_variable() -> Option<&'static OsStr> {
+    xtask::generation::is_debian_testing().then(|| OsStr::new("DBUS_FATAL_WARNINGS=0"))
 }
 
 /// Returns all programs that are compared, sorted by name.

@@ -24,7 +24,7 @@ const PREPARE: &str = "stonith_admin -R d1 -a fence_test -o 'pcmk_host_list=t1 t
 /// Starts a host with the program and the agents.
 fn boot(generation: &Generation, program: &Program) -> Host {
     let shared = Path::new(TEMPORARY).with_file_name("");
-    let system = generation.is_3().then(|| System { root: generation.root.clone(), shared });
+    let system = (generation.root != Path::new("/")).then(|| System { root: generation.root.clone(), shared });
     let host = pacemaker::boot_system(system.as_ref(), &[]).expect("a host");
 
     let built = program.words(true).pop().expect("the program's path");
@@ -37,16 +37,18 @@ fn boot(generation: &Generation, program: &Program) -> Host {
 
 fn run(host: &Host, is_systole: bool, mode: &str) -> String {
     let program = format!("{COPY}/program");
-    let outcome =
-        host.run(is_systole.then_some(Path::new(COPY)), 300, &[program.as_ref(), mode.as_ref()]).expect("nsenter runs");
+    let variable = testkit::compile::reference_variable().filter(|_| !is_systole);
+    let words: Vec<_> = variable.into_iter().chain([program.as_ref(), mode.as_ref()]).collect();
+    let outcome = host.run(is_systole.then_some(Path::new(COPY)), 300, &words).expect("nsenter runs");
 
     assert!(outcome.success(), "{outcome:?}");
     outcome.stdout
 }
 
 /// Returns what both libraries print, first without daemons and then in a new cluster. Returns `None` if the test is skipped.
-fn compare(version: &str) -> Option<String> {
-    let generation = Generation::all().into_iter().find(|generation| generation.version == version)?;
+fn compare(is_3: bool) -> Option<String> {
+    let generation = Generation::all().into_iter().find(|generation| generation.is_3() == is_3)?;
+    let version = generation.version;
     let daemon = generation.root.join("usr/sbin/pacemakerd");
     needs::has_namespaces_and(&[&daemon.to_string_lossy()], "pacemaker").then_some(())?;
     let program = compile(&generation);
@@ -81,13 +83,13 @@ fn assert_simulation_changes_nothing(host: &Host) {
 
 #[test]
 fn daemons_answer_as_with_upstreams_library_2_1() {
-    let Some(output) = compare("2.1.5") else { return };
+    let Some(output) = compare(false) else { return };
     assert_has(&output, &["= ECONNREFUSED", "<dc> node_name=n1", "state=S_IDLE", "<resource> id=r"]);
 }
 
 #[test]
 fn daemons_and_agents_answer_as_with_upstreams_library_3_0() {
-    let Some(output) = compare("3.0.0") else { return };
+    let Some(output) = compare(true) else { return };
     assert_has(
         &output,
         &["= ENOTCONN", "type 3: Dummy", "node: 1 n1 1 member 1 0", "<last-fenced> target=t1", "colour=red"],

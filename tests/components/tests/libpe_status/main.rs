@@ -108,7 +108,10 @@ fn programs_for_later_releases_of_3_0_find_their_functions() {
             ("3.0.1", "pcmk_rc_no_dc Unknown CRM_EX_NO_DC 114\n"),
             ("3.0.2", "pcmk_rc_no_dc pcmk_rc_digest_mismatch CRM_EX_NO_DC 114\n"),
         ] {
-            let words = program.words(true).into_iter().map(|word| word.replace("3.0.0-exact", release));
+            let words = program
+                .words(true)
+                .into_iter()
+                .map(|word| word.replace(&format!("{}-exact", generation.version), release));
             let output = std::process::Command::new("env").args(words).arg(CLUSTER).output().expect("it runs");
             assert_eq!(String::from_utf8_lossy(&output.stdout), expected, "{output:?}");
         }
