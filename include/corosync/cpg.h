@@ -344,7 +344,7 @@ cs_error_t cpg_zcb_free(
  *
  * CS_ERR_BAD_HANDLE: `handle` is invalid or was finalized.
  * CS_ERR_INVALID_PARAM: `msg` is null, or a buffer that is smaller than `msg_len`.
- * CS_ERR_TOO_BIG: the message has 4 GiB or more.
+ * CS_ERR_TOO_BIG: the message has 4 GiB or more, or is longer than both 1 MiB and its buffer.
  * CS_ERR_NOT_EXIST: this connection is not a member of a group.
  * CS_ERR_TRY_AGAIN: the daemon has no room now; call again later.
  * CS_ERR_LIBRARY: the connection was lost, usually because the daemon has ended.

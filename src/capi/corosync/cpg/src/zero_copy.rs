@@ -4,6 +4,7 @@
 use crate::handle::connection;
 use capi_ffi::guard;
 use core_types::CsError;
+use corosync_client::REQUEST_MAX;
 use std::ffi::c_void;
 
 /// Allocates a buffer for messages of up to `size` bytes.
@@ -60,7 +61,8 @@ unsafe extern "C-unwind" fn cpg_zcb_mcast_joined(handle: u64, guarantee: u32, ms
         let connection = connection(handle)?;
         let size = connection.buffers.lock().get(&msg.addr()).copied();
         if size.is_some_and(|size| msg_len > size) {
-            return Err(CsError::InvalidParam);
+            // Corosync 3.1 refuses such a length whatever the buffer is.
+            return Err(if msg_len > REQUEST_MAX { CsError::TooBig } else { CsError::InvalidParam });
         }
 
         // SAFETY: a buffer with that many bytes, or valid by this function's contract
