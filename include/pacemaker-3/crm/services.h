@@ -193,12 +193,12 @@ gboolean services_alert_async(svc_action_t *action, void (*cb)(svc_action_t *op)
 /* Converts an agent's exit status to an OCF exit status. */
 enum ocf_exitcode services_result2ocf(const char *standard, const char *action, int exit_status);
 
-#if !defined(PCMK_ALLOW_DEPRECATED) || (PCMK_ALLOW_DEPRECATED == 1)
-#include <crm/services_compat.h>
-#endif
-
 #ifdef __cplusplus
 }
+#endif
+
+#if !defined(PCMK_ALLOW_DEPRECATED) || (PCMK_ALLOW_DEPRECATED == 1)
+#include <crm/services_compat.h>
 #endif
 
 #endif

@@ -127,12 +127,12 @@ const char *cib_pref(GHashTable *options, const char *name);
  */
 int cib_apply_patch_event(xmlNode *event, xmlNode *input, xmlNode **output, int level);
 
-#if !defined(PCMK_ALLOW_DEPRECATED) || (PCMK_ALLOW_DEPRECATED == 1)
-#include <crm/cib/util_compat.h>
-#endif
-
 #ifdef __cplusplus
 }
+#endif
+
+#if !defined(PCMK_ALLOW_DEPRECATED) || (PCMK_ALLOW_DEPRECATED == 1)
+#include <crm/cib/util_compat.h>
 #endif
 
 #endif
