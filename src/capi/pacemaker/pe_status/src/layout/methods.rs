@@ -12,10 +12,12 @@ use capi_ffi::entry;
 use capi_ffi::pacemaker::{c_text, copy, log_line_of, text};
 use capi_scheduling::{items, look_up};
 use core_status::{Details, Kind, Markup, Outline, RscId, Status, View};
-use core_types::Level;
+use core_types::{Change, Level};
 use glib_sys::{GFALSE, GList, GTRUE, gboolean};
 use std::ffi::{c_char, c_int, c_long, c_uint, c_void};
+use std::mem::MaybeUninit;
 use std::ptr::null_mut;
+use std::sync::LazyLock;
 
 /// The beginning of `resource_object_functions_t`, which is all of it in 2.1.5.
 #[repr(C)]
@@ -50,13 +52,30 @@ const FIRST: Methods =
 #[unsafe(export_name = "resource_class_functions")]
 static mut FIRST_METHODS: [Methods; 4] = [FIRST; 4];
 
-/// The same for resources, and for programs that were built with our headers.
+/// The same for all other programs.
 #[unsafe(export_name = "systole_resource_class_functions")]
 static mut METHODS: [AllMethods; 4] = [AllMethods { first: FIRST, active_node, max_per_node }; 4];
 
-/// Returns the methods for an `enum pe_obj_types`.
-pub(super) fn of_variant(variant: u8) -> *mut AllMethods {
-    (&raw mut METHODS).cast::<AllMethods>().wrapping_add(variant.into())
+/// Whether the program was built for 2.1.5 and uses the array. The loader has then copied that into the program.
+static USES_FIRST_METHODS: LazyLock<bool> = LazyLock::new(|| {
+    let object_of = |address: *const c_void| {
+        let mut found = MaybeUninit::<libc::Dl_info>::uninit();
+        // SAFETY: dladdr(3) takes any address, and fills the structure if it succeeds
+        unsafe { (libc::dladdr(address, found.as_mut_ptr()) != 0).then(|| found.assume_init().dli_fbase) }
+    };
+    let is_copied = object_of((&raw const FIRST_METHODS).cast()) != object_of(of_variant as *const c_void);
+
+    // `active_node` came with this change.
+    is_copied && !pacemaker_client::nearest_release().has(Change::BundlesRunOnHosts)
+});
+
+/// Returns the methods for an `enum pe_obj_types`, as an element of the array that the program knows.
+pub(super) fn of_variant(variant: u8) -> *mut c_void {
+    if *USES_FIRST_METHODS {
+        (&raw mut FIRST_METHODS).cast::<Methods>().wrapping_add(variant.into()).cast()
+    } else {
+        (&raw mut METHODS).cast::<AllMethods>().wrapping_add(variant.into()).cast()
+    }
 }
 
 /// Bits of `enum pe_find`.

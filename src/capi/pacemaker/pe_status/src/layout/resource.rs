@@ -95,7 +95,7 @@ pub(super) unsafe fn fill(source: Source<'_>, id: RscId) {
         parent: snapshot.resource(rsc.parent),
         variant: variant_of(&rsc.kind).into(),
         private: std::ptr::from_ref(snapshot).cast_mut().cast(),
-        fns: methods::of_variant(variant_of(&rsc.kind)).cast(),
+        fns: methods::of_variant(variant_of(&rsc.kind)),
         cmds: null_mut(),
         recovery_type: rsc.recovery as c_uint,
         restart_type: (!rsc.restarts_with_optional).into(),
