@@ -13,7 +13,7 @@ use crate::{
 use core_agents::{ExecStatus, ocf};
 use core_messages::{departure::Departure, executor::Activation};
 use core_status::digested_parameters;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 
 /// A node and a resource.
 type Subject = (String, String);
@@ -27,13 +27,29 @@ struct Start {
     is_lost_in_crash: bool,
 }
 
+/// The probe that follows the running one, unless that finds the resource.
+#[derive(Clone, Debug)]
+enum Next {
+    /// The configured probe runs. If it finds nothing, the resource may still run as it was started.
+    AsStarted { probe: Operation, configured: Operation },
+    /// The probe with the start's parameters runs. Its failure must not be recorded, because they are outdated.
+    Configured(Operation),
+}
+
+impl Next {
+    fn probe(&self) -> &Operation {
+        match self {
+            Next::AsStarted { probe, .. } | Next::Configured(probe) => probe,
+        }
+    }
+}
+
 /// The starts that executors have reported.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Starts {
     /// Each is dropped with the resource's first operation or refresh.
     unprobed: BTreeMap<Subject, Start>,
-    /// The probes that follow the running one, until one finds the resource.
-    next_probes: BTreeMap<Subject, VecDeque<Operation>>,
+    next_probes: BTreeMap<Subject, Next>,
 }
 
 fn subject_of(operation: &Operation) -> Subject {
@@ -64,31 +80,33 @@ impl Starts {
         as_started.parameters.retain(|name, _| !configured.contains_key(name));
         as_started.parameters.extend(start.parameters);
 
-        // The last probe is always the configured one, because a failure with outdated parameters must not be recorded.
-        let mut next = VecDeque::from([operation.clone()]);
-        if start.is_lost_in_crash {
-            *operation = as_started;
+        let next = if start.is_lost_in_crash {
+            Next::Configured(std::mem::replace(operation, as_started))
         } else {
-            next.push_front(as_started);
-        }
+            Next::AsStarted { probe: as_started, configured: operation.clone() }
+        };
         self.next_probes.insert(subject_of(operation), next);
     }
 
     /// Returns the probe that must run in place of a result that has not found the resource.
     pub(super) fn take_next_probe(&mut self, finished: &Finished) -> Option<Operation> {
         let subject = subject_of(&finished.operation);
-        let probes = self.next_probes.get_mut(&subject)?;
-        let probe = probes.pop_front_if(|probe| probe.key == finished.operation.key)?;
-
-        let is_active = matches!(finished.code, ocf::OK | ocf::PROMOTED | ocf::DEGRADED | ocf::DEGRADED_PROMOTED);
-        let is_found = is_active && finished.status == ExecStatus::Done;
-        // Only the first of three probes has two after it. It is the configured one, so its failure counts.
-        let is_final = is_found || (!probes.is_empty() && finished.code != ocf::NOT_RUNNING);
-
-        if is_final || probes.is_empty() {
-            self.next_probes.remove(&subject);
+        if self.next_probes.get(&subject)?.probe().key != finished.operation.key {
+            return None;
         }
-        (!is_final).then_some(probe)
+
+        match self.next_probes.remove(&subject)? {
+            Next::AsStarted { probe, configured } if finished.code == ocf::NOT_RUNNING => {
+                self.next_probes.insert(subject, Next::Configured(configured));
+                Some(probe)
+            }
+            Next::AsStarted { .. } => None,
+            Next::Configured(probe) => {
+                let is_active =
+                    matches!(finished.code, ocf::OK | ocf::PROMOTED | ocf::DEGRADED | ocf::DEGRADED_PROMOTED);
+                (!is_active || finished.status != ExecStatus::Done).then_some(probe)
+            }
+        }
     }
 
     /// Drops the start of one resource on a node, or with `None` of all.
