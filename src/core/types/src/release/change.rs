@@ -93,6 +93,8 @@ changes! {
     OffsetsNeedNoSpace: [3, 0, 2];
     /// The C API has the state `remote` for `pacemakerd`.
     LauncherStateRemote: [2, 1, 6];
+    /// In the C API, a resource has more methods, the first of which is `active_node`.
+    MoreResourceMethods: [2, 1, 6];
     /// The C API flags the container of a bundle's replica.
     ReplicaContainersAreFlagged: [2, 1, 6];
     /// The callback of `mainloop_child_add()` no longer gets the process id.

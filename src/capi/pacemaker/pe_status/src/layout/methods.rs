@@ -64,9 +64,7 @@ static USES_FIRST_METHODS: LazyLock<bool> = LazyLock::new(|| {
         unsafe { (libc::dladdr(address, found.as_mut_ptr()) != 0).then(|| found.assume_init().dli_fbase) }
     };
     let is_copied = object_of((&raw const FIRST_METHODS).cast()) != object_of(of_variant as *const c_void);
-
-    // `active_node` came with this change.
-    is_copied && !pacemaker_client::nearest_release().has(Change::BundlesRunOnHosts)
+    is_copied && !pacemaker_client::nearest_release().has(Change::MoreResourceMethods)
 });
 
 /// Returns the methods for an `enum pe_obj_types`, as an element of the array that the program knows.
