@@ -30,7 +30,7 @@ pub use files::{FakeBufferFiles, FakeStateDirectory};
 #[cfg(feature = "engine")]
 pub use host::FakeHost;
 #[cfg(feature = "cib")]
-pub use schemas::AnySchema;
+pub use schemas::{AnySchema, AnySchemaOf};
 #[cfg(feature = "engine")]
 pub use shared::Shared;
 #[cfg(feature = "engine")]

@@ -2,6 +2,7 @@
 
 use core_cib::{CibError, Schemas, Upgraded};
 use core_cib_manager::Host;
+use core_types::Release;
 use core_xml::Document;
 
 /// Schemas under which every CIB is valid and none can be upgraded; and a host whose users are in the group `staff`.
@@ -31,5 +32,26 @@ impl Host for AnySchema {
         let root = schemas.root();
         schemas.set_attribute(root, "newer-than", than);
         schemas
+    }
+}
+
+/// The schemas of a release, under which every CIB is valid and none can be upgraded. Changes do not record their origin.
+pub struct AnySchemaOf(pub Release);
+
+impl Schemas for AnySchemaOf {
+    fn is_valid(&self, _: &Document) -> bool {
+        true
+    }
+
+    fn allows_change_origin(&self, _: &str) -> bool {
+        false
+    }
+
+    fn release(&self) -> Release {
+        self.0
+    }
+
+    fn upgrade(&self, _: &Document, _: Option<&str>) -> Result<Option<Upgraded>, CibError> {
+        Ok(None)
     }
 }

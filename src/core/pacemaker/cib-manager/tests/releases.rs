@@ -1,13 +1,12 @@
 //! Texts and digests on hosts with pacemaker 2.1.8 or later. The digests are from `cibadmin` of Debian 13.
 
 use core_cib::stored::{Digest, store, verify};
-use core_cib::{CallOptions, Cib, CibError, Operation, Origin, Request, Schemas, Transaction, Upgraded, Versioning};
+use core_cib::{CallOptions, Cib, CibError, Operation, Origin, Request, Transaction, Versioning};
 use core_cib_manager::{Action, Manager, Now, Setup, System};
 use core_cib_model::values::DateTime;
-use core_types::Release;
 use core_xml::{Document, Escapes, Limits, is_cib_digest, patched_digest};
 use std::time::Duration;
-use test_doubles::AnySchema;
+use test_doubles::{AnySchema, AnySchemaOf};
 
 const VALUE: &str = "it's&#x09;a&#x0A;b&#x0D;&#x7F; ü &quot;&amp;&lt;&gt;'";
 const DISK_DIGEST: &str = "d65ea4dafe4c8738bc9470860caf3f75";
@@ -74,27 +73,6 @@ fn a_whole_cib_keeps_its_values_and_has_no_digest_that_a_release_would_refuse() 
     assert!(copy.contains(VALUE) && !copy.contains("digest="), "{copy}");
 }
 
-/// A host of a release on which every CIB is valid.
-struct HostOf(Release);
-
-impl Schemas for HostOf {
-    fn is_valid(&self, _: &Document) -> bool {
-        true
-    }
-
-    fn allows_change_origin(&self, _: &str) -> bool {
-        false
-    }
-
-    fn release(&self) -> Release {
-        self.0
-    }
-
-    fn upgrade(&self, _: &Document, _: Option<&str>) -> Result<Option<Upgraded>, CibError> {
-        Ok(None)
-    }
-}
-
 /// Performs an operation on a small CIB with an old feature set. Returns the texts of the result and of its patch.
 fn perform(
     release: &str,
@@ -115,7 +93,7 @@ fn perform(
         access: None,
         newest_schema: None,
     };
-    let change = cib.change(&request, Versioning::Managed, &HostOf(release.parse().unwrap()));
+    let change = cib.change(&request, Versioning::Managed, &AnySchemaOf(release.parse().unwrap()));
     let patch = change.map_err(|failure| failure.error)?.patch.expect("the CIB changes");
     let text = |document: &Document| document.text(document.root(), core_xml::Form::Compact);
     Ok((text(cib.document()), text(&patch)))
@@ -170,7 +148,7 @@ fn each_request_after_the_first_change_of_a_transaction_counts_since_3_0_4() {
                 access: None,
                 newest_schema: None,
             };
-            working.perform(&request, &HostOf(release.parse().unwrap())).unwrap();
+            working.perform(&request, &AnySchemaOf(release.parse().unwrap())).unwrap();
         }
         let cib = working.into_result().into_document();
         ["epoch", "num_updates"].map(|name| cib.integer(cib.root(), name).unwrap())

@@ -1,36 +1,12 @@
 //! Requests for an attribute, a comment or an unknown section. Each node must get the result that upstream's release gets.
 
-use core_cib::{
-    Access, Answer, CallOptions, Cib, CibError, Operation, Origin, Request, Schemas, Upgraded, Versioning,
-    refusal_reason,
-};
-use core_types::Release;
+use core_cib::{Access, Answer, CallOptions, Cib, CibError, Operation, Origin, Request, Versioning, refusal_reason};
 use core_xml::{Document, Form, Limits};
+use test_doubles::AnySchemaOf;
 
 const RESOURCES: &str = r#"<resources><!--note--><primitive id="db" description="old"/><primitive id="web" description="new"/></resources>"#;
 const ACLS: &str = "<acls><acl_role id='web'><acl_permission id='p' kind='write' reference='web'/></acl_role>\
     <acl_target id='joe'><role id='web'/></acl_target></acls>";
-
-/// A release that accepts every CIB.
-struct Host(Release);
-
-impl Schemas for Host {
-    fn is_valid(&self, _: &Document) -> bool {
-        true
-    }
-
-    fn allows_change_origin(&self, _: &str) -> bool {
-        false
-    }
-
-    fn release(&self) -> Release {
-        self.0
-    }
-
-    fn upgrade(&self, _: &Document, _: Option<&str>) -> Result<Option<Upgraded>, CibError> {
-        Ok(None)
-    }
-}
 
 fn parse(text: &str) -> Document {
     Document::parse(text, Limits::default()).unwrap()
@@ -65,8 +41,9 @@ fn query(cib: &Cib, xpath: &str, release: &str) -> String {
 fn perform(request: &Request<'_>, release: &str) -> Result<String, CibError> {
     let mut cib = cib();
     let mut copy = cib.document().clone();
-    let change =
-        cib.change(request, Versioning::Managed, &Host(release.parse().unwrap())).map_err(|failure| failure.error)?;
+    let change = cib
+        .change(request, Versioning::Managed, &AnySchemaOf(release.parse().unwrap()))
+        .map_err(|failure| failure.error)?;
 
     copy.apply(&change.patch.expect("a change"), true).expect("the patch fits");
     assert_eq!(copy.text(copy.root(), Form::Compact), query(&cib, "/cib", release));
@@ -150,7 +127,7 @@ fn an_unknown_section_is_the_whole_cib_only_before_3_0_1() {
     let data = parse("<primitive id='db'/>");
     let has_changed = |operation, section, release: &str| {
         let request = Request { options: CallOptions::NO_MTIME, ..request(operation, section, Some(&data)) };
-        let change = cib().change(&request, Versioning::Managed, &Host(release.parse().unwrap()));
+        let change = cib().change(&request, Versioning::Managed, &AnySchemaOf(release.parse().unwrap()));
         change.map(|change| change.patch.is_some()).map_err(|failure| failure.error)
     };
     let is_found =
