@@ -50,12 +50,16 @@ impl Checker {
 
         // What is missing everywhere would be named again for each header that leads to it.
         let broken: BTreeSet<&Fact> = errors.keys().map(|index| listed[*index]).collect();
+        let mut words: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+        for fact in facts.iter().filter(|fact| !broken.contains(fact)) {
+            words.entry(&fact.place).or_default().extend(word_of(fact, facts));
+        }
+
+        let includes: Vec<&Fact> = facts.iter().filter(|fact| fact.kind == Kind::Include).collect();
         for header in headers {
-            let reached = reached_from(header, facts);
             let visible = self.visible_in(header)?;
-            let expected = facts.iter().filter(|fact| reached.contains(fact.place.as_str()) && !broken.contains(fact));
-            let mut hidden: BTreeSet<&str> = expected.filter_map(|fact| word_of(fact, facts)).collect();
-            hidden.retain(|word| !visible.contains(*word));
+            let expected = reached_from(header, &includes).into_iter().filter_map(|place| words.get(place)).flatten();
+            let hidden: BTreeSet<&str> = expected.copied().filter(|word| !visible.contains(*word)).collect();
             if !hidden.is_empty() {
                 gaps.push(format!("{header}: alone, it lacks {}", Vec::from_iter(hidden).join(" ")));
             }
@@ -90,13 +94,12 @@ fn select_release(facts: &Facts) -> String {
 }
 
 /// Returns the headers that a program gets with one of them.
-fn reached_from<'a>(header: &'a str, facts: &'a Facts) -> BTreeSet<&'a str> {
+fn reached_from<'a>(header: &'a str, includes: &[&'a Fact]) -> BTreeSet<&'a str> {
     let mut reached = BTreeSet::new();
     let mut waiting = vec![header];
     while let Some(next) = waiting.pop() {
         if reached.insert(next) {
-            let includes = facts.iter().filter(|fact| fact.kind == Kind::Include && fact.place == next);
-            waiting.extend(includes.map(|fact| fact.name.as_str()));
+            waiting.extend(includes.iter().filter(|fact| fact.place == next).map(|fact| fact.name.as_str()));
         }
     }
     reached

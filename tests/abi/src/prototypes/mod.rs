@@ -102,6 +102,7 @@ impl Family {
             return Err(format!("lib{} exports nothing", library.name));
         }
 
+        let exports = list_exports(&modules);
         for symbol in symbols {
             let declared =
                 self.readers().find_map(|reader| Some((reader, declaration(reader, reader.header, &symbol)?)));
@@ -109,7 +110,11 @@ impl Family {
                 findings.undeclared.insert(symbol);
                 continue;
             };
-            let ours = definition(reader, &modules, &symbol)?;
+            let ours = match exports.get(&symbol) {
+                Some((module, Item::Fn(function))) => reader.signature(module, &function.sig)?,
+                Some((module, Item::Static(variable))) => reader.variable(module, &variable.ty)?,
+                _ => return Err(format!("{symbol} is exported, but no ordinary function or variable defines it")),
+            };
             let mut comparison = Comparison::new(reader);
             comparison.types(&symbol, &ours, &theirs?)?;
             findings.symbols += 1;
@@ -166,22 +171,28 @@ fn declaration(reader: Reader<'_>, header: &Rc<Module>, symbol: &str) -> Option<
     })
 }
 
-/// Returns the type with which a library defines a symbol.
-fn definition(reader: Reader<'_>, modules: &[Rc<Module>], symbol: &str) -> Result<Type> {
+/// Returns the functions and variables that these modules export, by their symbols.
+fn list_exports(modules: &[Rc<Module>]) -> BTreeMap<String, (&Rc<Module>, &Item)> {
+    let mut exports = BTreeMap::new();
     for module in modules {
         for item in &module.items {
-            let marks = arguments_of(attributes(item), "unsafe");
-            let has_mark = |mark: &str| marks.iter().any(|found| found == mark);
-            let is_symbol =
-                |name| (name == symbol && has_mark("no_mangle")) || has_mark(&format!("export_name=\"{symbol}\""));
-            match &**item {
-                Item::Fn(function) if is_symbol(&function.sig.ident) => return reader.signature(module, &function.sig),
-                Item::Static(variable) if is_symbol(&variable.ident) => return reader.variable(module, &variable.ty),
-                _ => {}
+            let name = match &**item {
+                Item::Fn(function) => &function.sig.ident,
+                Item::Static(variable) => &variable.ident,
+                _ => continue,
+            };
+
+            for mark in arguments_of(attributes(item), "unsafe") {
+                let symbol = match mark.strip_prefix("export_name=") {
+                    Some(quoted) => quoted.trim_matches('"').to_owned(),
+                    None if mark == "no_mangle" => name.to_string(),
+                    None => continue,
+                };
+                exports.entry(symbol).or_insert((module, &**item));
             }
         }
     }
-    Err(format!("{symbol} is exported, but no ordinary function or variable defines it"))
+    exports
 }
 
 /// Returns the root file of each library crate of the workspace, and the crates in `capi`.

@@ -20,6 +20,8 @@ pub(super) struct Module {
     /// Empty for what bindgen has made of a header.
     pub(super) file: PathBuf,
     pub(super) items: Vec<Rc<Item>>,
+    /// The types and constants among the items, by name. A header has thousands.
+    definitions: BTreeMap<String, Rc<Item>>,
 }
 
 /// What a path names.
@@ -41,11 +43,27 @@ pub(super) struct Sources {
 }
 
 impl Module {
+    fn new(path: Vec<String>, file: PathBuf, items: Vec<Rc<Item>>) -> Rc<Module> {
+        let mut definitions = BTreeMap::new();
+        for item in &items {
+            let name = match &**item {
+                Item::Struct(item) => &item.ident,
+                Item::Union(item) => &item.ident,
+                Item::Enum(item) => &item.ident,
+                Item::Type(item) => &item.ident,
+                Item::Const(item) => &item.ident,
+                _ => continue,
+            };
+            definitions.entry(name.to_string()).or_insert_with(|| Rc::clone(item));
+        }
+        Rc::new(Module { path, file, items, definitions })
+    }
+
     /// Returns bindgen's output as a module.
     pub(super) fn of_bindings(text: &str) -> Result<Rc<Module>> {
         let file = syn::parse_file(text).map_err(|error| format!("bindgen's output: {error}"))?;
         let items = file.items.into_iter().map(|item| Rc::new(as_alias(&item).unwrap_or(item))).collect();
-        Ok(Rc::new(Module { path: Vec::new(), file: PathBuf::new(), items }))
+        Ok(Module::new(Vec::new(), PathBuf::new(), items))
     }
 
     pub(super) fn is_header(&self) -> bool {
@@ -54,15 +72,7 @@ impl Module {
 
     /// Returns the type or constant that the module itself defines under this name.
     pub(super) fn definition(self: &Rc<Module>, name: &str) -> Option<Found> {
-        let defines = |item: &&Rc<Item>| match &***item {
-            Item::Struct(item) => item.ident == name,
-            Item::Union(item) => item.ident == name,
-            Item::Enum(item) => item.ident == name,
-            Item::Type(item) => item.ident == name,
-            Item::Const(item) => item.ident == name,
-            _ => false,
-        };
-        self.items.iter().find(defines).map(|item| Found::Item(Rc::clone(self), Rc::clone(item)))
+        self.definitions.get(name).map(|item| Found::Item(Rc::clone(self), Rc::clone(item)))
     }
 }
 
@@ -111,7 +121,7 @@ impl Sources {
                 self.read_file(child_path, &below.with_extension("rs"), false)?;
             }
         }
-        self.modules.borrow_mut().insert(path.clone(), Rc::new(Module { path, file: file.to_owned(), items }));
+        self.modules.borrow_mut().insert(path.clone(), Module::new(path, file.to_owned(), items));
         Ok(())
     }
 
