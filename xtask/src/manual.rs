@@ -17,8 +17,6 @@ const POINTER_RULE: &str = "Unless a comment says otherwise";
 
 /// A generated page of section 3.
 pub(crate) struct Page {
-    /// The name of its library, without `lib`.
-    pub(crate) library: &'static str,
     pub(crate) name: String,
     pub(crate) text: String,
 }
@@ -88,8 +86,13 @@ impl Sources {
 
 /// Returns the pages of all functions and tables of methods, with one generation of Pacemaker's.
 pub(crate) fn pages(generation: &Generation) -> Result<Vec<Page>> {
+    pages_for(&libraries::all(generation), generation)
+}
+
+/// Returns the pages of some of a generation's libraries.
+pub(crate) fn pages_for(libraries: &[Library], generation: &Generation) -> Result<Vec<Page>> {
     let mut pages = Vec::new();
-    for library in &libraries::all(generation) {
+    for library in libraries {
         let Some(sources) = &Sources::of(library, generation) else { continue };
         let Headers { introduction, declarations } = Headers::read(&sources.directory, &sources.own)?;
         let common = Headers::read(&sources.directory, sources.common)?.declarations;
@@ -101,7 +104,7 @@ pub(crate) fn pages(generation: &Generation) -> Result<Vec<Page>> {
             let names = if declaration.methods().is_empty() { declaration.functions() } else { declaration.names() };
             for name in &names {
                 let text = writer.format_page(declaration, name, &names);
-                pages.push(Page { library: library.name, name: name.clone(), text });
+                pages.push(Page { name: name.clone(), text });
             }
         }
     }

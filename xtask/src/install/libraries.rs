@@ -67,8 +67,7 @@ fn items(layout: &Layout, selection: &Selection, built: &Path) -> Result<Vec<Ite
     }
     items.extend(pages_of(layout, &written));
 
-    let mut generated = manual::pages(selection.generation)?;
-    generated.retain(|page| selection.libraries.iter().any(|library| library.name == page.library));
+    let generated = manual::pages_for(&selection.libraries, selection.generation)?;
     items.extend(generated.into_iter().map(|page| generated_page(layout, page)));
 
     items.sort_by_key(|item| !matches!(item.content, Content::Folder));
