@@ -87,11 +87,9 @@ fn each_advised_command_is_followed_by_a_test() {
         let name = path.strip_prefix(sources).expect("a source");
         let is_test =
             name.iter().any(|part| ["tests", "tests.rs", "build.rs", "examples"].iter().any(|own| part == *own));
-        // The playground prints commands for its own prompt, which its sessions follow.
         // The commands in the sandbox's sources are those that it runs itself.
-        let is_playground =
-            ["playground", "sandbox", "virtual-hosts"].iter().any(|own| name.starts_with(format!("tools/{own}")));
-        if !is_test && !is_playground && (has_extension(name, "rs") || name.starts_with("scripts")) {
+        let is_sandbox = ["sandbox", "virtual-hosts"].iter().any(|own| name.starts_with(format!("tools/{own}")));
+        if !is_test && !is_sandbox && (has_extension(name, "rs") || name.starts_with("scripts")) {
             let found = messages(&read(&path)).into_iter().filter(|message| has_untested_command(message, &calls));
             untested.extend(found.map(|message| format!("{}: {message}", name.display())));
         }

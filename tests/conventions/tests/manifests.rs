@@ -78,6 +78,18 @@ fn the_product_and_xtask_depend_on_nothing_in_tests() {
     assert!(forbidden.is_empty(), "dependencies on crates in tests/: {forbidden:#?}");
 }
 
+#[test]
+fn the_product_does_not_depend_on_xtask() {
+    let packages = packages();
+    let product = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("the project's folder").join("src");
+    let crates: Vec<_> = packages.iter().filter(|(_, package)| package.folder.starts_with(&product)).collect();
+    assert!(crates.len() > 50, "only {} crates were found", crates.len());
+
+    for (name, package) in crates {
+        assert!(package.dependencies.iter().all(|(dependency, _)| dependency != "xtask"), "{name} depends on xtask");
+    }
+}
+
 /// Adds the text of all Rust files below a folder, other crates' left out.
 fn read_sources(folder: &Path, text: &mut String) {
     for entry in fs::read_dir(folder).expect("a folder of the project") {

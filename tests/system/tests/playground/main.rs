@@ -76,8 +76,7 @@ fn rehearse(stage: &Stage) -> Result<()> {
         return Err(format!("the error for an unusable CIB does not name the cause: {refusal}"));
     }
 
-    let mut terminal =
-        Terminal::start(stage, Some(&layout::root().join("src/tools/playground/src/files/every-kind.xml")))?;
+    let mut terminal = Terminal::start(stage, Some(&layout::root().join("xtask/playground/src/files/every-kind.xml")))?;
     terminal.check_rehearsal()?;
     terminal.play(include_str!("every-kind.session"))?;
     terminal.leave(|terminal| Ok(kill(Pid::from_raw(terminal.console.id().cast_signed()), Signal::SIGKILL)?))?;

@@ -122,7 +122,7 @@ mod tests {
 
     #[test]
     fn a_configuration_gets_the_nodes_of_the_suite_and_keeps_its_agents() {
-        let real = Real::of(include_str!("../../../../../src/tools/playground/src/files/every-kind.xml")).unwrap();
+        let real = Real::of(include_str!("../../../../../xtask/playground/src/files/every-kind.xml")).unwrap();
         assert_eq!(real.members, 4);
         assert!(real.xml.contains("uname=\"n2\""));
         assert!(!real.xml.contains("\"Beta.example.com\""));

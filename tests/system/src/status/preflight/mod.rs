@@ -194,7 +194,7 @@ pub(crate) fn tests() -> Vec<Test> {
             node.check_obstacles()
         })
     };
-    let backup = layout::root().join("src/tools/playground/src/files/every-kind.xml");
+    let backup = layout::root().join("xtask/playground/src/files/every-kind.xml");
     let own_cib = move |stage: &Stage| parity::compare_file(&backup, "power-loss=n2", || Ok(stage.clone()));
     vec![
         Test::new("preflight/symbols", exports::check).quick(),
