@@ -13,8 +13,8 @@ use crate::{
 };
 use std::{env, path::PathBuf, process::Command};
 
-/// The profile in which the suites are built.
-pub(crate) const SUITES: &str = "suites";
+/// The folder of cargo's default profile, in which the suites are built. They share that build with `cargo test`.
+pub(crate) const SUITES: &str = "debug";
 
 /// Builds for release. Cargo shows the progress.
 pub fn build() -> Result<()> {

@@ -1,7 +1,7 @@
 //! Builds the workspace's test programs, and finds them in cargo's messages.
 
 use super::list::Start;
-use crate::{Result, build::SUITES, layout, run};
+use crate::{Result, layout, run};
 use serde_json::Value;
 use std::{
     fs::{self, File},
@@ -47,7 +47,7 @@ pub(super) fn build(starts: &[Start]) -> Result<Vec<TestProgram>> {
 
     // With the whole workspace and any test, dependencies always get the same features, and are built only once.
     let mut cargo = run::cargo();
-    cargo.args(["build", "--profile", SUITES, "--workspace", "--test=manual"]).args(targets);
+    cargo.args(["build", "--workspace", "--test=manual"]).args(targets);
     cargo.args(["--message-format", "json-render-diagnostics"]);
 
     let path = layout::target()?.join("building.json");

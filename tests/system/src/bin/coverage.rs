@@ -79,7 +79,7 @@ fn measure() -> Result<()> {
     let profiles = layout::list_files(&directory.join("profiles"))?;
     run::run(Command::new(profdata).args(["merge", "-sparse", "-o"]).arg(&merged).args(profiles))?;
     let mut export = Command::new(cov);
-    export.args(["export", "--format=lcov", "--instr-profile"]).arg(&merged).current_dir(directory.join("suites"));
+    export.args(["export", "--format=lcov", "--instr-profile"]).arg(&merged).current_dir(directory.join("debug"));
     let lines = Lines::parse(&run::output(export.args(["pacemaker-sim", "--object", "sim"]))?);
 
     print_report(&lines, &directory.join("gaps.txt"))?;
@@ -106,9 +106,7 @@ fn run_simulations(directory: &Path) -> Result<String> {
     let _ignored = fs::remove_dir_all(&profiles); // there may be none
 
     let mut cargo = run::cargo();
-    cargo
-        .args(["build", "--profile", "suites", "--bin", "pacemaker-sim", "--bin", "sim", "--target-dir"])
-        .arg(directory);
+    cargo.args(["build", "--bin", "pacemaker-sim", "--bin", "sim", "--target-dir"]).arg(directory);
     cargo.args(["--package", "pacemaker-sim", "--package", "corosync-sim"]).env("RUSTFLAGS", "-C instrument-coverage");
     run::run(cargo.env("LLVM_PROFILE_FILE", directory.join("build-scripts/%m.profraw")))?;
 
@@ -119,7 +117,7 @@ fn run_simulations(directory: &Path) -> Result<String> {
     for line in with_seeds.chain([SWEEP.to_owned()]) {
         println!("{line}");
         let mut words = line.split(' ');
-        let mut command = Command::new(directory.join("suites").join(words.next().unwrap_or_default()));
+        let mut command = Command::new(directory.join("debug").join(words.next().unwrap_or_default()));
         command.args(words).env("LLVM_PROFILE_FILE", profiles.join("%p.profraw")).env("SYSTOLE_SAFEGUARDS", "1");
         output += &String::from_utf8_lossy(&command.output().map_err(|error| format!("{line}: {error}"))?.stdout);
     }

@@ -37,7 +37,7 @@ fn check() -> Result<()> {
     let root = folder.join("system");
     debootstrap::make(&root, "bookworm", &LIBRARIES, UNPACK)?;
     build(&folder, &root)?;
-    let stage = stage::fill(Stage::in_target("arm64/stage", &format!("arm64/{TARGET}/suites"))?)?;
+    let stage = stage::fill(Stage::in_target("arm64/stage", &format!("arm64/{TARGET}/debug"))?)?;
     let mut tally = Tally::default();
     for [_, soname, _] in layout::libraries().map(layout::library_files) {
         let reference = root.join("usr/lib/aarch64-linux-gnu").join(&soname);
@@ -69,7 +69,7 @@ fn build(folder: &Path, root: &Path) -> Result<()> {
         clang.split(' ').chain(["-fuse-ld=lld", &loader]).map(|flag| format!("-Clink-arg={flag} ")).collect();
     let descriptions = format!("{root}/usr/lib/aarch64-linux-gnu/pkgconfig:{root}/usr/share/pkgconfig");
     let mut cargo = run::cargo();
-    cargo.args(["build", "--profile", "suites", "--target", TARGET, "--target-dir"]).arg(folder);
+    cargo.args(["build", "--target", TARGET, "--target-dir"]).arg(folder);
     cargo.args(xtask::build::all_packages()?);
     cargo.envs([
         ("CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER", "clang"),
