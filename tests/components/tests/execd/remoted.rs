@@ -102,7 +102,11 @@ impl Controller {
             if let Some(text) = self.incoming.next_text().expect("a message") {
                 return parse(&text);
             }
-            let count = self.session.read(&mut buffer).expect("a connection");
+            let count = match self.session.read(&mut buffer) {
+                // A socket with a timeout reports even a pause of this process.
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
+                result => result.expect("a connection"),
+            };
             assert_ne!(count, 0, "the daemon has disconnected");
             self.incoming.push(&buffer[..count]);
         }
