@@ -365,7 +365,7 @@ mod tests {
             assert!(!text("stonith_api_kick_helper").contains("dlsym"));
             assert!(text("lrmd_api_operations_t").contains("(*exec)"));
 
-            for Page { name, text, .. } in &pages {
+            for Page { name, text } in &pages {
                 assert!(!name.is_empty(), "{text}");
                 assert!(!text.contains(".SH DESCRIPTION\n.SH"), "{name} has no comment");
                 assert!(!text.contains(".RS 4\n.RE"), "a method of {name} has no comment");

@@ -31,7 +31,7 @@ struct Start {
 #[derive(Clone, Debug)]
 enum Next {
     /// The configured probe runs. If it finds nothing, the resource may still run as it was started.
-    AsStarted { probe: Operation, configured: Operation },
+    AsStarted { probe: Operation, configured: Box<Operation> },
     /// The probe with the start's parameters runs. Its failure must not be recorded, because they are outdated.
     Configured(Operation),
 }
@@ -83,7 +83,7 @@ impl Starts {
         let next = if start.is_lost_in_crash {
             Next::Configured(std::mem::replace(operation, as_started))
         } else {
-            Next::AsStarted { probe: as_started, configured: operation.clone() }
+            Next::AsStarted { probe: as_started, configured: Box::new(operation.clone()) }
         };
         self.next_probes.insert(subject_of(operation), next);
     }
@@ -97,7 +97,7 @@ impl Starts {
 
         match self.next_probes.remove(&subject)? {
             Next::AsStarted { probe, configured } if finished.code == ocf::NOT_RUNNING => {
-                self.next_probes.insert(subject, Next::Configured(configured));
+                self.next_probes.insert(subject, Next::Configured(*configured));
                 Some(probe)
             }
             Next::AsStarted { .. } => None,
