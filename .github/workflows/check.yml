@@ -29,6 +29,7 @@ jobs:
           - make ci
           - make components ONLY=slow
           - make upstream ONLY=cts-exec TEST_BUILD=1
+          - make guides ONLY=migration TEST_BUILD=1
           - make sanitize
           - make audit
           - make deb
