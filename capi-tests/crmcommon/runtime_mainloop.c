@@ -229,6 +229,9 @@ static void children(void)
 {
 	pid_t stranger = ended_child(9), process;
 
+	/* A shell's background job ignores this signal, and so would the children. */
+	signal(SIGINT, SIG_DFL);
+
 	calls = 0;
 	mainloop_child_add(ended_child(3), 0, "early", "data", on_child);
 	puts("added");
