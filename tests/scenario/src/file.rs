@@ -33,6 +33,8 @@ pub enum Feature {
     NoCluster,
     /// A running pcsd, and no `corosync.conf`. The password of `hacluster` is `scenario`.
     Pcsd,
+    /// The model cluster's network: Corosync encrypts its frames, and has a token timeout of 4 s.
+    Encryption,
 }
 
 keywords!(Feature {
@@ -42,6 +44,7 @@ keywords!(Feature {
     "real-metadata" => RealMetadata,
     "no-cluster" => NoCluster,
     "pcsd" => Pcsd,
+    "encryption" => Encryption,
 });
 
 /// A configuration and steps.
@@ -61,9 +64,11 @@ pub struct Scenario {
     pub(crate) cib: Vec<(&'static str, Text)>,
     /// What real hosts have.
     pub features: Vec<Feature>,
-    /// The nodes that run upstream, one at a time, in further runs of a stored scenario.
-    pub mixed: Vec<Host>,
-    /// How long [`Step::Await`] waits, unless it is as long as other steps.
+    /// The clusters on which a stored scenario runs; see [`Scenario::lineups`].
+    pub(crate) lineups: Vec<Text>,
+    /// A file beside the scenario, with further shell functions for its commands.
+    pub functions: Option<&'static str>,
+    /// How long [`Step::Await`] and [`Step::AwaitAll`] wait, unless it is as long as other steps.
     pub await_timeout: Option<Duration>,
     /// The same for [`Step::Settle`].
     pub settle_timeout: Option<Duration>,
@@ -80,7 +85,8 @@ settings!(Scenario {
     "storm" => is_storm,
     "nodes" => nodes,
     "with" => features,
-    "also-upstream-on" => mixed,
+    "lineups" => lineups,
+    "functions" => functions,
     "await-timeout" => await_timeout,
     "settle-timeout" => settle_timeout,
 });
@@ -149,9 +155,16 @@ impl Scenario {
         for Line { place, text } in split_lines(path, text, 0)? {
             let mut words = Words::new(text.leak());
             scenario.read_line(&mut words, &place).map_err(|reason| format!("{place}: {reason}"))?;
+            if scenario.open_loops() < 0 {
+                return Err(format!("{place}: `end` needs a `for-each` or `while` before it"));
+            }
+            words.names.retain(|name| *name != Host::CURRENT.name() || scenario.open_loops() == 0);
             mentions.extend(words.names.into_iter().map(|name| (place.clone(), name)));
         }
 
+        if scenario.open_loops() > 0 {
+            return Err(format!("{}: a loop lacks its `end`", path.display()));
+        }
         if scenario.steps.is_empty() || (scenario.is_model() && scenario.configuration.resources().is_empty()) {
             return Err(format!("{}: a scenario needs a line `resources` or `nodes`, and steps", path.display()));
         }
@@ -162,6 +175,10 @@ impl Scenario {
             Some((place, name)) => Err(format!("{place}: this cluster has no `{name}`, only {}", known.join(" "))),
             None => Ok(scenario),
         }
+    }
+
+    fn open_loops(&self) -> i32 {
+        self.steps.iter().map(|(_, step)| step.nesting()).sum()
     }
 
     fn read_line(&mut self, words: &mut Words, place: &str) -> Result<()> {
@@ -236,6 +253,11 @@ impl Scenario {
         self.hosts().iter().copied().filter(|host| !host.is_remote()).collect()
     }
 
+    /// Returns the members of each cluster that the `lineups` lines name, such as `debian,systole,debian+fencer`.
+    pub fn lineups(&self) -> impl Iterator<Item = &'static str> {
+        self.lineups.iter().flat_map(|Text(line)| line.split_whitespace()).map(|word| word.trim_end_matches(','))
+    }
+
     /// Returns the `configuration` element that the `cib` lines make.
     #[must_use]
     pub fn own_configuration(&self) -> String {
@@ -307,6 +329,9 @@ mod tests {
             ("nodes n1 n2\ncib resources <group>", "bug:2: the XML"),
             ("nodes n1 n2\nexpect-none n3 fenced", "bug:2: this cluster has no `n3`"),
             ("nodes n1 n2\nexpect-none * fence", "bug:2: `fence` is invalid"),
+            ("nodes n1 n2\nend", "bug:2: `end` needs"),
+            ("nodes n1 n2\nfor-each echo n1\nboot %node", "bug: a loop lacks"),
+            ("nodes n1 n2\nfor-each echo n1\nend\nboot %node", "bug:4: this cluster has no `%node`"),
             ("include nothing", "bug:1: nothing: No such file"),
             ("", "bug: a scenario needs"),
         ] {

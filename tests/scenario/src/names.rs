@@ -7,7 +7,8 @@ use crate::{
 use std::fmt;
 
 /// The names of nodes. The model cluster has the first six.
-const NODES: [&str; 12] = ["n1", "n2", "n3", "remote", "remote2", "remote3", "n4", "n5", "n6", "n7", "n8", "far"];
+const NODES: [&str; 13] =
+    ["n1", "n2", "n3", "remote", "remote2", "remote3", "n4", "n5", "n6", "n7", "n8", "far", "%node"];
 
 /// A host. The constants describe the model cluster.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -22,6 +23,8 @@ impl Host {
     pub const REMOTES: [Host; 3] = [Host::REMOTE, Host(4), Host(5)];
     /// All hosts.
     pub const ALL: [Host; 6] = [Host(0), Host(1), Host(2), Host::REMOTE, Host(4), Host(5)];
+    /// Stands for the node of the innermost loop; see [`crate::Step::ForEach`].
+    pub(crate) const CURRENT: Host = Host(NODES.len() - 1);
 
     /// Returns the node's name.
     #[must_use]

@@ -4,7 +4,7 @@ use crate::{
     agent::{Action, Misbehaviour},
     names::{Daemon, Host, Resource},
     pattern::Pattern,
-    syntax::{self, Syntax, Text, keywords},
+    syntax::{self, Syntax, Text, Words, keywords},
 };
 use std::{fmt, time::Duration};
 
@@ -173,6 +173,19 @@ pub enum Step {
     Shell(Text),
     /// Does the same on this host.
     ShellOn(Host, Text),
+    /// Does the same on all running members at the same time.
+    ShellOnAll(Text),
+    /// Repeats a shell command on all running members, until it succeeds and prints the same on each.
+    AwaitAll(Text),
+    /// Takes the steps up to [`Step::End`] for each node that a shell command prints. In them, `%node` stands for that node.
+    /// The command runs on the first running member, and is repeated until it succeeds.
+    ForEach(Text),
+    /// Does the same again and again, until the command prints no node.
+    While(Text),
+    /// Ends a loop.
+    End,
+    /// Runs `pacemakerd --shutdown` on a member, and waits until Pacemaker has stopped. Corosync goes on.
+    StopPacemaker(Host),
     /// Starts a shell command, which may fail.
     Spawn(Host, Text),
     /// Stops all daemons of these hosts at the same time, and waits for that.
@@ -224,6 +237,12 @@ keywords!(Step {
     "phase" => Phase(name),
     "run" => Shell(text),
     "run-on" => ShellOn(host, text),
+    "run-all" => ShellOnAll(text),
+    "await-all" => AwaitAll(text),
+    "for-each" => ForEach(text),
+    "while" => While(text),
+    "end" => End,
+    "stop-pacemaker" => StopPacemaker(host),
     "spawn" => Spawn(host, text),
     "shut-down" => ShutDown(hosts),
     "bring-up" => BringUp(hosts),
@@ -241,10 +260,26 @@ impl Step {
     /// Returns whether the simulator has this step.
     pub(crate) fn is_simulated(self) -> bool {
         use Step::*;
-        let needs_hosts = matches!(self, Shell(_) | ShellOn(..) | Spawn(..) | ShutDown(_) | BringUp(_));
+        let needs_shell = matches!(self, Shell(_) | ShellOn(..) | ShellOnAll(_) | AwaitAll(_) | Spawn(..));
+        let needs_hosts = self.nesting() != 0 || matches!(self, StopPacemaker(_) | ShutDown(_) | BringUp(_));
         let needs_upstream = matches!(self, SwapStack(_) | SwapStackInPlace(_) | EndUnlessSystole(_));
         let needs_timeline = matches!(self, Settle | Await(_) | ExpectOrder(_) | ExpectNone(_) | ExpectExactly(_));
-        !(needs_hosts || needs_upstream || needs_timeline)
+        !(needs_shell || needs_hosts || needs_upstream || needs_timeline)
+    }
+
+    /// Returns 1 if it begins a loop, -1 if it ends one, and otherwise 0.
+    #[must_use]
+    pub fn nesting(self) -> i32 {
+        match self {
+            Step::ForEach(_) | Step::While(_) => 1,
+            Step::End => -1,
+            _ => 0,
+        }
+    }
+
+    /// Returns the step with this host in the place of `%node`.
+    pub fn for_host(self, host: Host) -> syntax::Result<Step> {
+        Step::read(&mut Words::new(self.write().replace(Host::CURRENT.name(), host.name()).leak()))
     }
 
     /// Fails if the step means nothing for its host, or in this kind of cluster.
@@ -254,6 +289,7 @@ impl Step {
             Check | CheckAll | Repair | Remove(_) | Add(..) if !is_model => {
                 Err("this step needs the model cluster; with `nodes`, use `settle` and `run`".to_owned())
             }
+            StepClock(Host::CURRENT, _) => Err("name the node: its daemons must start with a fake clock".to_owned()),
             Reboot(host, _) if !host.is_remote() => Err("name a remote node or a guest".to_owned()),
             Kill(_, Daemon::Executor) | Freeze(_, Daemon::Executor) => Ok(()),
             Kill(host, _) | Freeze(host, _) | Run(host, _) | Remove(host) | Add(host, _) if host.is_remote() => {

@@ -14,6 +14,7 @@ use testkit::{
     cluster::{
         Build, Cluster, Member,
         conf::NetworkSettings,
+        describe,
         power::{PowerSwitch, install_script},
     },
     lan::{self, Disk},
@@ -85,6 +86,13 @@ pub(crate) fn configuration_of(scenario: &Scenario) -> String {
     })
 }
 
+/// Returns the text of the file that a scenario's `functions` line names, if any.
+fn read_functions(scenario: &Scenario) -> Result<String> {
+    let Some(name) = scenario.functions else { return Ok(String::new()) };
+    let path = Path::new(&scenario.name).with_file_name(name);
+    Ok(fs::read_to_string(&path).map_err(|error| format!("{}: {error}", path.display()))?)
+}
+
 /// The hosts. Dropping them ends all of their processes, and saves their disks.
 pub(super) struct Hosts<'a> {
     scenario: &'a Scenario,
@@ -97,6 +105,8 @@ pub(super) struct Hosts<'a> {
     node_ids: BTreeMap<Host, u32>,
     /// The shells that run daemons.
     services: Vec<Child>,
+    /// The scenario's own shell functions.
+    functions: String,
     systemds: BTreeMap<Host, Machine>,
     pub(super) cluster: Cluster,
 }
@@ -112,13 +122,17 @@ impl<'a> Hosts<'a> {
         // Many clusters share the CPUs. Kernel bridges cost less than the switch.
         let needs_switch =
             builds.iter().any(|build| build.system.is_some()) || steps().any(|step| matches!(step, Step::Split(_)));
-        let network = if scenario.is_model() {
+        let network = if scenario.is_model() || scenario.features.contains(&Feature::Encryption) {
             // This token lasts long enough for a loaded machine. The other one is Corosync's default.
             NetworkSettings { crypto: true, token: 4000, ..NetworkSettings::KNET }
         } else {
             NetworkSettings { token: 3000, is_bridged: !needs_switch, ..NetworkSettings::KNET }
         };
+        let functions = read_functions(scenario)?;
         let cluster = Cluster::start(&builds, network, "", directory)?;
+        if let Some(name) = scenario.functions.and_then(|path| Path::new(path).file_name()) {
+            fs::write(directory.join(name), &functions)?;
+        }
 
         // This machine's remote daemon is only unpacked, so its hosts need a file to mount one over. That would hide another system's.
         if builds[0].system.is_none() {
@@ -139,6 +153,7 @@ impl<'a> Hosts<'a> {
             clocks: clocks.collect(),
             node_ids: members.into_iter().zip(1..).collect(),
             services: Vec::new(),
+            functions,
             systemds: BTreeMap::new(),
             cluster,
         };
@@ -218,12 +233,18 @@ impl<'a> Hosts<'a> {
         self.cluster.install(index, self.stacks[&host].installed.clone());
         self.cluster.boot(index, disk)?;
 
+        let lineup: Vec<Member> = self.cluster.builds().iter().map(|build| build.member).collect();
+        let replacements = self.cluster.replacements().into_iter().filter(|(place, ..)| *place == index);
+        let daemons: Vec<String> = replacements.map(|(_, program, _)| program.display().to_string()).collect();
         let settings = format!(
-            "NODE={host:?} SHARED='{}' STATE='{}' SWITCH={} IS_MODEL={}\n{FUNCTIONS}",
+            "NODE={host:?} SHARED='{}' STATE='{}' SWITCH={} IS_MODEL={} LINEUP={} SYSTOLE_DAEMONS='{}'\n{FUNCTIONS}{}",
             self.directory.display(),
             self.state_of(host).display(),
             self.cluster.power.address,
-            self.scenario.is_model()
+            self.scenario.is_model(),
+            describe(&lineup),
+            daemons.join("\n"),
+            self.functions
         );
         self.write(host, "/run/scenario/settings", &settings)?;
         self.step_clock(host, 0)?;

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `run` | carries out the steps |
 //! | `calm`, `expect`, `commands` | the steps that wait, that check the timeline, and that call a tool |
+//! | `shell` | the steps whose shell commands run on all members, or choose nodes |
 //! | `watch` | follows the hosts' states, and passes what happens to the judge |
 //! | `hosts`, `files` | the virtual hosts, and the stubs on them |
 //! | `timeline`, `status`, `cib` | what the stubs and the tools report |
@@ -14,6 +15,7 @@ mod commands;
 mod expect;
 mod hosts;
 mod run;
+mod shell;
 mod status;
 pub(crate) mod timeline;
 mod watch;

@@ -6,6 +6,7 @@ use super::{
     commands::write_command,
     expect,
     hosts::{Hosts, Result, Stacks, configuration_of},
+    shell,
     status::Status,
     timeline::{FIRST_PHASE, LAST_PHASE},
     watch::{Attempt, State, TIMEOUT, Watch},
@@ -14,6 +15,7 @@ use scenario::{Action, Command, Daemon, Feature, Host, Misbehaviour, Pattern, Re
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
+    ops::{ControlFlow, Range},
     path::Path,
     time::{Duration, SystemTime},
 };
@@ -25,6 +27,8 @@ pub(crate) const FILE: &str = "steps.scenario";
 const FIRST: Host = Host(0);
 /// Every recurring monitor runs within this time.
 const MONITORED: Duration = Duration::from_secs(6);
+/// Maximum number of rounds of a [`Step::While`].
+const ROUNDS_MAX: usize = 20;
 
 /// What a run is for.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -74,6 +78,16 @@ pub(crate) fn run(
     play().map_err(|error| format!("{error}\n    logs and {FILE} are in {}", directory.display()))
 }
 
+/// Returns the index of the [`Step::End`] of the loop that begins at `start`.
+fn end_of_loop(scenario: &Scenario, start: usize) -> usize {
+    let mut depth = 0;
+    let length = scenario.steps[start..].iter().position(|(_, step)| {
+        depth += step.nesting();
+        depth == 0
+    });
+    start + length.expect("the parser demands an end")
+}
+
 impl Run<'_> {
     fn report(&self, text: &str) -> Result<()> {
         Ok(self.watch.timeline.report("-", text)?)
@@ -84,14 +98,7 @@ impl Run<'_> {
         self.report(&format!("note the wall clock is @{:.2}", SystemTime::UNIX_EPOCH.elapsed()?.as_secs_f64()))?;
         self.form_cluster().map_err(|error| format!("set-up: {error}"))?;
 
-        for (index, &(pause, step)) in self.scenario.steps.iter().enumerate() {
-            if let Step::EndUnlessSystole(host) = step
-                && !self.watch.hosts.stacks[&host].installed.member.is_systole()
-            {
-                break;
-            }
-            self.take_step(pause, step).map_err(|error| format!("{}: {step}: {error}", self.scenario.places[index]))?;
-        }
+        let _has_ended_early = self.take_steps(0..self.scenario.steps.len(), None)?;
 
         if self.purpose != Purpose::Test {
             self.report(&format!("phase {LAST_PHASE}"))?;
@@ -154,6 +161,47 @@ impl Run<'_> {
         Ok(())
     }
 
+    /// Takes the steps with these indexes. `node` is that of the loop around them. Breaks if the scenario ends early.
+    fn take_steps(&mut self, mut indexes: Range<usize>, node: Option<Host>) -> Result<ControlFlow<()>> {
+        let scenario = self.scenario;
+        while let Some(index) = indexes.next() {
+            let (pause, step) = scenario.steps[index];
+            let step = node.map_or(Ok(step), |node| step.for_host(node))?;
+            if let Step::EndUnlessSystole(host) = step
+                && !self.watch.hosts.stacks[&host].installed.member.is_systole()
+            {
+                return Ok(ControlFlow::Break(()));
+            }
+
+            let locate = |error| format!("{}: {step}: {error}", scenario.places[index]);
+            self.take_step(pause, step).map_err(locate)?;
+            if let Step::ForEach(Text(text)) | Step::While(Text(text)) = step {
+                indexes.start = end_of_loop(scenario, index);
+                let repeats = matches!(step, Step::While(_));
+                if self.take_loop(text, repeats, index + 1..indexes.start).map_err(locate)?.is_break() {
+                    return Ok(ControlFlow::Break(()));
+                }
+            }
+        }
+        Ok(ControlFlow::Continue(()))
+    }
+
+    /// Takes the steps of `body` for each node that a command prints. If the loop `repeats`, it asks again until there is none.
+    fn take_loop(&mut self, command: &str, repeats: bool, body: Range<usize>) -> Result<ControlFlow<()>> {
+        for _ in 0..=ROUNDS_MAX {
+            let nodes = shell::choose_nodes(&mut self.watch, command)?;
+            for node in &nodes {
+                if self.take_steps(body.clone(), Some(*node))?.is_break() {
+                    return Ok(ControlFlow::Break(()));
+                }
+            }
+            if nodes.is_empty() || !repeats {
+                return Ok(ControlFlow::Continue(()));
+            }
+        }
+        Err(format!("the loop has not ended after {ROUNDS_MAX} rounds").into())
+    }
+
     fn take_step(&mut self, pause: Duration, step: Step) -> Result<()> {
         self.watch.pass(pause)?;
         if !matches!(step, Step::Phase(_)) {
@@ -174,6 +222,8 @@ impl Run<'_> {
         match step {
             Step::Shell(Text(text)) => return self.run_command(self.watch.console().unwrap_or(FIRST), text),
             Step::ShellOn(host, Text(text)) => return self.run_command(host, text),
+            Step::ShellOnAll(Text(text)) => return shell::run_on_all(watch, text),
+            Step::AwaitAll(Text(text)) => return shell::await_on_all(watch, text),
             Step::Spawn(host, Text(text)) => watch.spawn(host, text, None)?,
             Step::Run(host, command) => {
                 let target = if let Command::Fence(target) = command { Some(target) } else { None };
@@ -208,10 +258,11 @@ impl Run<'_> {
             }
 
             Step::Stop(host) => self.stop(host)?,
+            Step::StopPacemaker(host) => return self.stop_pacemaker(host),
             Step::Start(host) => watch.restart_stopped(host)?,
             Step::PowerOff(host) => watch.power_off(host)?,
             Step::Boot(host) if watch.state(host) == State::Off => watch.boot(host, Disk::Kept)?,
-            Step::Boot(_) | Step::EndUnlessSystole(_) => {}
+            Step::Boot(_) | Step::EndUnlessSystole(_) | Step::ForEach(_) | Step::While(_) | Step::End => {}
             Step::ShutDown(hosts) => return self.shut_down(hosts),
             Step::BringUp(hosts) => {
                 self.start_ring(hosts)?;
@@ -315,6 +366,17 @@ impl Run<'_> {
             }
         }
         Ok(())
+    }
+
+    fn stop_pacemaker(&mut self, host: Host) -> Result<Attempt> {
+        self.watch.set_state(host, State::Stopping);
+        if let flaw @ Err(_) = self.watch.run(host, "pacemakerd --shutdown")? {
+            return Ok(flaw);
+        }
+        self.watch.retry(TIMEOUT, |watch| match watch.state(host) {
+            State::Stopped => Ok(Ok(())),
+            state => Ok(Err(format!("{host:?} is {state:?}"))),
+        })
     }
 
     /// Stops the daemons of these hosts in the order of their units.
