@@ -52,26 +52,7 @@ fn values_survive_the_death_of_daemons() {
         if !has_backup {
             prepare(&node.host, "rm /run/crm/attrd-values").expect("a backup");
         }
-        // Debian's controller ends pacemaker if the attribute daemon is missing during its join. Debian's CIB manager writes
-        // files in a child, which has its sockets. If that outlives it, Debian's pacemakerd does not start another one
-        let survive = format!(
-            "until crm_failcount -r r -G | grep -q 'value=[1-9]'; do sleep 0.2; done
-             until crmadmin --status n1 --timeout 2000 2>&1 | grep -q S_IDLE; do sleep 0.2; done
-             old=$(pidof pacemaker-{daemon} | tr ' ' '\\n' | sort -n | head -n 1); kill -STOP $old
-             until grep -q 'T (stopped)' /proc/$old/status && [ \"$(pidof pacemaker-{daemon})\" = $old ]; do sleep 0.05; done
-             kill -9 $old
-             for try in $(seq 100); do
-               new=$(pidof pacemaker-{daemon}) && [ $new != $old ] && break; sleep 0.1
-             done
-             for try in $(seq 100); do
-               sleep 0.2
-               attrd_updater -n color -Q | grep -q red || continue
-               cibadmin --query --xpath '//nvpair[@name=\"color\"]' | grep -q red || continue
-               crm_failcount -r r -G | grep -q 'value=[1-9]' && exit 0
-             done
-             cibadmin --query --scope status; exit 1"
-        );
-        let outcome = shell(&node.host, &survive);
+        let outcome = shell(&node.host, &format!("daemon={daemon}\n{}", include_str!("survive.sh")));
         assert!(outcome.success(), "kill -9 of {daemon}: {outcome:?}\n{}", node.log());
         assert_eq!(shell(&node.host, "attrd_updater -n hidden -Q").success(), has_backup, "kill -9 of {daemon}");
     }
