@@ -1,6 +1,6 @@
 //! Checks the format of all Rust files, and lints the scripts.
 
-use crate::{Result, layout, packages, run, tally::Tally};
+use crate::{Result, browser, layout, packages, run, tally::Tally};
 use std::process::Command;
 
 /// The Python scripts with type annotations.
@@ -12,6 +12,7 @@ const MYPY_OPTIONS: &str =
 pub fn check() -> Result<()> {
     let mut tally = Tally::default();
     tally.record("cargo fmt", run::run(run::cargo().args(["fmt", "--all", "--check"])));
+    tally.record("cargo fmt in tests/browser", run::run(run::cargo().args(["fmt", browser::MANIFEST, "--check"])));
 
     let installation = packages::for_lint();
     for (name, script) in [

@@ -21,6 +21,7 @@ macro_rules! eprintln {
 }
 
 pub mod audit;
+pub mod browser;
 pub mod build;
 mod crates;
 pub mod deb;

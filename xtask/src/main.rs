@@ -4,7 +4,7 @@
 use clap::{Args, Parser};
 use std::process::ExitCode;
 use xtask::{
-    Result, audit, build, deb, debian_13, debian_testing, format, fuzz,
+    Result, audit, browser, build, deb, debian_13, debian_testing, format, fuzz,
     generation::{self, Generation},
     install,
     layout::Layout,
@@ -49,6 +49,8 @@ enum Task {
     Audit,
     /// Runs the C programs on libraries that are built with AddressSanitizer.
     Sanitize,
+    /// Tests the layout of the status page in Chromium.
+    Browser,
     /// Builds and tests on Debian testing.
     DebianTesting { check: debian_testing::Check },
     /// Builds and runs the fuzzers.
@@ -98,6 +100,7 @@ fn perform(task: Task) -> Result<()> {
         Task::Format => format::check(),
         Task::Audit => audit::audit(),
         Task::Sanitize => sanitize::sanitize(),
+        Task::Browser => browser::test_layout(),
         Task::DebianTesting { check } => debian_testing::run(check),
         Task::Fuzz { keep } => fuzz::fuzz(keep),
     }

@@ -63,6 +63,11 @@ pub fn for_browser() -> Result<()> {
     ensure_installed(&crate::requirements::BROWSER)
 }
 
+/// Installs the missing packages for the tests of the web page's layout.
+pub(crate) fn for_layout() -> Result<()> {
+    ensure_installed(&crate::requirements::WEBDRIVER)
+}
+
 /// Installs the missing packages for the drill. Also unpacks `pacemaker-remoted`.
 pub fn for_drill() -> Result<()> {
     for_demo()?;

@@ -180,6 +180,10 @@ pub(crate) const LAB: [Requirement; 5] = [
 /// What the tests of the web page need, beside a cluster.
 pub(crate) const BROWSER: [Requirement; 2] = [require("chromium", "chromium"), require("curl", "curl")];
 
+/// What the tests of the web page's layout need, beside [`CHECK`].
+pub(crate) const WEBDRIVER: [Requirement; 2] =
+    [require("chromium", "chromium"), require("chromedriver", "chromium-driver")];
+
 /// What the drill needs, beside [`STACK`]. The path of libfaketime itself depends on the processor.
 pub(crate) const DRILL: [Requirement; 2] = [require("pkill", "procps"), require("faketime", "faketime")];
 

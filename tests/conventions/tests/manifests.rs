@@ -56,26 +56,66 @@ fn lgpl_crates_link_no_gpl_crates() {
     assert!(linked > 50, "only {linked} dependencies between LGPL crates were found");
 }
 
-/// The helpers in `tests` that the product's own tests may use. Several crates share each of them.
-const SHARED_HELPERS: [&str; 2] = ["test-doubles", "testkit"];
+/// The one crate in `tests` that the product's own tests may use.
+const SHARED_HELPER: &str = "test-doubles";
 
 #[test]
 fn the_product_and_xtask_depend_on_nothing_in_tests() {
     let packages = packages();
     let tests = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the folder of the tests");
     let is_test = |name: &str| name == "fuzz" || packages.get(name).is_some_and(|own| own.folder.starts_with(tests));
-    assert!(SHARED_HELPERS.into_iter().all(is_test));
+    assert!(is_test(SHARED_HELPER));
 
     let mut forbidden = Vec::new();
     for (name, package) in packages.iter().filter(|(name, _)| !is_test(name)) {
         for (dependency, kind) in &package.dependencies {
-            let is_shared_helper = kind.as_deref() == Some("dev") && SHARED_HELPERS.contains(&dependency.as_str());
+            let is_shared_helper = kind.as_deref() == Some("dev") && dependency == SHARED_HELPER;
             if is_test(dependency) && !is_shared_helper {
                 forbidden.push(format!("{name}: {dependency}"));
             }
         }
     }
     assert!(forbidden.is_empty(), "dependencies on crates in tests/: {forbidden:#?}");
+}
+
+/// Returns a chain of dependencies from a crate to xtask, if there is one. It may have dependencies of every kind, but only the first
+/// can be a dev-dependency, because cargo does not build those of other crates.
+fn find_chain_to_xtask<'a>(packages: &'a BTreeMap<String, Package>, start: &'a str) -> Option<Vec<&'a str>> {
+    let mut seen = BTreeSet::new();
+    let mut chains = vec![vec![start]];
+    while let Some(chain) = chains.pop() {
+        let last = chain[chain.len() - 1];
+        if last == "xtask" {
+            return Some(chain);
+        }
+
+        for (dependency, kind) in &packages[last].dependencies {
+            let is_built = last == start || kind.as_deref() != Some("dev");
+            if is_built && packages.contains_key(dependency) && seen.insert(dependency) {
+                chains.push([&chain[..], &[dependency.as_str()]].concat());
+            }
+        }
+    }
+    None
+}
+
+#[test]
+fn a_dev_dependency_that_uses_xtask_is_found() {
+    let package = |dependency: &str, kind: Option<&str>| Package {
+        license: String::new(),
+        folder: PathBuf::new(),
+        dependencies: vec![(dependency.to_owned(), kind.map(str::to_owned))],
+    };
+    let packages = [
+        ("daemon", package("library", None)),
+        ("library", package("helper", Some("dev"))),
+        ("helper", package("xtask", None)),
+        ("xtask", package("clap", None)),
+    ];
+    let packages = packages.map(|(name, package)| (name.to_owned(), package)).into();
+
+    assert_eq!(find_chain_to_xtask(&packages, "library"), Some(vec!["library", "helper", "xtask"]));
+    assert_eq!(find_chain_to_xtask(&packages, "daemon"), None);
 }
 
 #[test]
@@ -85,9 +125,8 @@ fn the_product_does_not_depend_on_xtask() {
     let crates: Vec<_> = packages.iter().filter(|(_, package)| package.folder.starts_with(&product)).collect();
     assert!(crates.len() > 50, "only {} crates were found", crates.len());
 
-    for (name, package) in crates {
-        assert!(package.dependencies.iter().all(|(dependency, _)| dependency != "xtask"), "{name} depends on xtask");
-    }
+    let chains: Vec<_> = crates.iter().filter_map(|(name, _)| find_chain_to_xtask(&packages, name)).collect();
+    assert!(chains.is_empty(), "crates in src depend on xtask: {chains:?}");
 }
 
 /// Adds the text of all Rust files below a folder, other crates' left out.

@@ -14,6 +14,7 @@ pub mod memory;
 pub mod needs;
 pub mod node;
 pub mod pacemaker;
+#[path = "../../../src/sys/qb/tests/common/rogue.rs"]
 pub mod rogue;
 pub mod scheduler_cases;
 pub mod service;

@@ -2,14 +2,16 @@
 //! no files or descriptors are left.
 
 mod common;
+#[path = "common/rogue.rs"]
+pub mod rogue;
 
 use common::{Echo, leftovers};
 use core_qb::ring::{CHUNK_READY, header};
+use rogue::{FILES, Part, Ring, Rogue, dial};
 use std::io::Write;
 use std::os::unix::net::UnixStream;
 use std::time::Duration;
 use sys_qb::Client;
-use testkit::rogue::{FILES, Part, Ring, Rogue, dial};
 
 fn descriptors() -> usize {
     std::fs::read_dir("/proc/self/fd").unwrap().count()

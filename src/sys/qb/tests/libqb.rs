@@ -17,23 +17,20 @@ fn lock() -> std::sync::MutexGuard<'static, ()> {
     ONE_TEST.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
 }
 
-/// Builds a C program with libqb. Prints the reason and returns `None` if a package is missing.
-fn build(source: &str) -> Option<PathBuf> {
-    if !testkit::needs::has_files(&["/usr/bin/cc", "/usr/include/qb/qbipcc.h"], "gcc libqb-dev") {
-        return None;
-    }
+/// Builds a C program with libqb. Systole's own build needs the same packages.
+fn build(source: &str) -> PathBuf {
     let program = std::env::temp_dir().join(format!("systole-{source}-{}", std::process::id()));
     let path = format!("{}/tests/c/{source}.c", env!("CARGO_MANIFEST_DIR"));
     let built = Command::new("cc").args(["-O1", "-Wall", "-o"]).arg(&program).args([&path, "-lqb"]).output();
     let built = built.expect("cc runs");
     assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
-    Some(program)
+    program
 }
 
 #[test]
 fn libqb_client_works_with_systole_server() {
     let _lock = lock();
-    let Some(program) = build("client") else { return };
+    let program = build("client");
     let echo = Echo::start("libqb");
     for _ in 0..3 {
         let output = Command::new(&program).arg(&echo.name).output().unwrap();

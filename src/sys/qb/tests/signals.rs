@@ -10,7 +10,6 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::time::Duration;
 use sys_qb::{Client, Errno};
-use testkit::library::child_arguments;
 
 /// Long enough that many signals arrive while a message is copied.
 const LONG: usize = 200_000;
@@ -48,7 +47,11 @@ fn serve() {
 fn each_call_gets_its_own_reply() {
     // As a thread, the server could wait for a lock of malloc(3) that the interrupted call holds.
     let mut server = Command::new(std::env::current_exe().unwrap());
-    server.args(child_arguments("serve")).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped());
+    server
+        .args(["serve", "--ignored", "--nocapture"])
+        .stdin(Stdio::piped())
+        .stdout(Stdio::null())
+        .stderr(Stdio::piped());
     let mut server = server.spawn().unwrap();
     let name = BufReader::new(server.stderr.as_mut().unwrap()).lines().next().unwrap().unwrap();
 

@@ -309,8 +309,7 @@ mod tests {
     use crate::{cibs::Upgrader, report::tests::report};
     use core_cib_model::values::DateTime;
     use core_xml::{Document, Limits};
-    use std::process::Command;
-    use testkit::scheduler_cases::{MISSING, Sources};
+    use std::{env, path::PathBuf, process::Command};
 
     #[test]
     fn the_state_has_no_secret_and_no_control_character() {
@@ -341,17 +340,25 @@ mod tests {
         Some(marks.collect())
     }
 
+    /// Returns the directory with the scheduler's cases of the installed Pacemaker. It is in the target directory, above this program.
+    fn find_cases() -> PathBuf {
+        let banner = Command::new("/usr/sbin/crm_mon").arg("--version").output().expect("crm_mon is installed").stdout;
+        let banner = String::from_utf8_lossy(&banner);
+        let version = banner.split_whitespace().nth(1).expect("a version");
+
+        let program = env::current_exe().expect("the test program's path");
+        let mut places = program.ancestors().map(|above| above.join(format!("pacemaker-{version}/cts/scheduler/xml")));
+        places.find(|place| place.exists()).expect("`make setup` has downloaded Pacemaker's sources")
+    }
+
     #[test]
     #[ignore = "needs root or upstream"]
     fn what_crm_mon_marks_in_the_scheduler_s_cases_is_marked() {
-        let Some(sources) = Sources::of_installed(&testkit::library::profile_folder().to_string_lossy()) else {
-            panic!("{MISSING}");
-        };
-        let files = std::fs::read_dir(sources.cases().join("xml")).expect("the cases");
+        let files = std::fs::read_dir(find_cases()).expect("the cases");
         let mut files: Vec<_> = files.map(|file| file.expect("a case").path()).collect();
         files.retain(|file| file.extension().is_some_and(|extension| extension == "xml"));
         files.sort();
-        let step = testkit::scheduler_cases::step(10);
+        let step = if env::var("CASES").is_ok_and(|cases| cases == "all") { 1 } else { 10 };
         let (upgrader, mut marks, mut missed) = (Upgrader::open().expect("the schemas"), 0, Vec::new());
         for path in files.iter().step_by(step) {
             let Some(expected) = marks_of_crm_mon(path) else { continue };

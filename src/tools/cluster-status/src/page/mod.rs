@@ -1,11 +1,11 @@
 //! The web page: its frame with the navigation, and the overview. It works without scripts.
 
 pub(crate) mod answers;
-#[cfg(test)]
-mod browser;
 mod grid;
 mod network;
 mod parts;
+#[cfg(test)]
+mod scenes;
 pub(crate) mod timeline;
 
 use crate::{

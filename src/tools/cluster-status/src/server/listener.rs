@@ -111,8 +111,8 @@ pub(crate) mod tests {
         sync::mpsc,
         thread,
     };
-    use testkit::waiting::wait_until;
     use tokio_stream::StreamExt;
+    use virtual_hosts::waiting::wait_until;
 
     const HOUR: Duration = Duration::from_secs(3600);
     const MOMENT: Duration = Duration::from_millis(50);

@@ -1,4 +1,6 @@
-//! The clusters that the browser shows. Their states come from simulated transitions.
+//! Example clusters for the tests of the pages. Their states come from simulated transitions.
+
+mod server;
 
 use crate::{
     cibs::input_of,
@@ -152,14 +154,14 @@ fn publish(cib: Document, corosync: Corosync, faults: usize) -> View {
 }
 
 /// Returns the shop on two nodes, after results such as `web_monitor_10000@ash=1`.
-pub(super) fn pair(results: &[&str]) -> View {
+fn pair(results: &[&str]) -> View {
     let nodes = ["ash", "elm"].map(str::to_owned);
     let events = Events { results: results.iter().map(ToString::to_string).collect(), ..Events::default() };
     publish(apply(&start_shop(&nodes, ""), &events), form_ring(&nodes, 2), usize::MAX)
 }
 
 /// Returns 500 resources on 16 nodes, all with long names. The last node is lost, and the third one relays for the fifth.
-pub(super) fn large() -> View {
+fn large() -> View {
     let nodes: Vec<String> = (1..=16).map(|id| format!("frankfurt{id:02}")).collect();
     let machine = |id| {
         format!("<primitive id='vm_accounting_production_{id}' class='ocf' provider='heartbeat' type='VirtualDomain'/>")

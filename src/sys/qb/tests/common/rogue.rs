@@ -1,5 +1,7 @@
 //! A client of a libqb service that breaks the protocol: it writes arbitrary data to its ring buffers. It accesses them as
 //! files, without a mapping, so that it can truncate them without harm to itself.
+//!
+//! `tests/testkit` includes this file for the tests of whole daemons.
 
 use core_qb::ring::{CHUNK_READY, header};
 use core_qb::{ConnectionRequest, ConnectionResponse, Geometry};

@@ -1,5 +1,5 @@
 // Returns what makes the page hard to read as the browser has laid it out.
-(() => {
+return (() => {
   const flaws = new Set();
   if (document.documentElement.scrollWidth > innerWidth) flaws.add("the page is wider than the window");
   if (document.querySelectorAll("nav a").length !== 4) flaws.add("the navigation is missing");
