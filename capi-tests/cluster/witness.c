@@ -1,6 +1,6 @@
 /*
  * A member of a process group that sends numbered messages and logs all events. The checker compares the logs of several members
- * (tests/harness/src/rings/check.rs). If its daemon ends, the process reconnects.
+ * (tests/ring-judge). If its daemon ends, the process reconnects.
  *
  *   witness SEED < commands > log
  *

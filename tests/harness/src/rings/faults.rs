@@ -10,7 +10,7 @@
 //! - The loss of a disk's write cache is not simulated.
 
 use super::witnessed::{View, WitnessedRing};
-use core_types::MILLIS;
+use core_types::{MILLIS, NodeId};
 use nix::sys::signal::Signal;
 use std::{
     thread,
@@ -294,7 +294,7 @@ fn await_separate_rings(ring: &mut WitnessedRing) -> Result<(), String> {
         if now != steady.0 {
             steady = (now, Instant::now());
         }
-        let with = |view: View, node: usize| view.ring.is_some_and(|ring| ring.1.contains(&(node as u32 + 1)));
+        let with = |view: View, node: usize| view.ring.is_some_and(|ring| ring.1.contains(&NodeId(node as u32 + 1)));
         let apart = !with(ring.view(0)?, last) && !with(ring.view(last)?, 0);
         Ok(apart && steady.1.elapsed() > STEADY)
     })
@@ -400,7 +400,7 @@ fn fill_disk(ring: &mut WitnessedRing) -> Result<(), String> {
     // The others must form a new ring.
     ring.cluster.kill_corosync(0);
     ring.await_views("the others notice", |ring| {
-        let gone = |view: View| view.ring.is_some_and(|ring| !ring.1.contains(&1));
+        let gone = |view: View| view.ring.is_some_and(|ring| !ring.1.contains(&NodeId(1)));
         Ok(!ring.cluster.has_corosync(host) || gone(ring.view(host)?))
     })?;
     require_success(ring, host, "test \"$(stat -c %s /var/lib/corosync/ringid_*)\" = 8")?;

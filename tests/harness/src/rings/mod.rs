@@ -1,8 +1,6 @@
-//! Rings of real corosync daemons, the reference's and Systole's: faults, traffic, a judge, and measurements.
+//! Rings of real corosync daemons, the reference's and Systole's: faults, traffic, and measurements.
 
-pub mod check;
 pub mod faults;
-pub mod log;
 pub mod measure;
 pub mod repair;
 pub mod sick;

@@ -142,8 +142,8 @@ pub(super) fn sample(view: &View) -> Sample {
     let Some(quorum) = &view.quorum else { return Sample::default() };
     Sample {
         ring: quorum.ring.seq,
-        members: quorum.nodes.iter().map(|node| *node as usize - 1).collect(),
-        is_quorate: quorum.quorate,
+        members: quorum.nodes.iter().map(|node| node.0 as usize - 1).collect(),
+        is_quorate: quorum.is_quorate,
         is_waiting: view.is_waiting(),
     }
 }

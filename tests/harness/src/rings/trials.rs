@@ -171,6 +171,6 @@ fn check_guarantees(ring: &mut WitnessedRing, all_hosts: &[usize]) -> Result<(),
     if broken.is_empty() {
         return Ok(());
     }
-    let shown: Vec<&str> = broken.iter().take(SHOWN).map(String::as_str).collect();
+    let shown: Vec<String> = broken.iter().take(SHOWN).map(|own| format!("{}: {}", own.rule, own.text)).collect();
     Err(format!("{} guarantees violated:\n{}", broken.len(), shown.join("\n")))
 }

@@ -1,12 +1,14 @@
 //! A ring with a witness on each member: a program that sends messages, and logs all that it sees.
 
-use super::{
-    check,
-    log::{Change, Event, Log, Process, Quorum, Ring},
+use core_types::NodeId;
+use ring_judge::{
+    Body, BrokenGuarantee, Event, Process, Quorum, Ring,
+    witness::{self, Line},
 };
 use std::{
     collections::BTreeMap,
-    io::{self, Write},
+    fs::File,
+    io::{self, Read, Write},
     path::Path,
     process::Stdio,
     time::Duration,
@@ -23,12 +25,27 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 /// A witness and its log.
 #[derive(Debug)]
 struct Witness {
-    node: u32,
+    host: usize,
     program: Option<Program>,
-    log: Log,
+    log: File,
+    /// The incomplete last line of the log.
+    rest: String,
+    lines: Vec<Line>,
     view: View,
-    /// Number of the log's events that the view includes.
-    seen: usize,
+}
+
+impl Witness {
+    /// Reads the log's new lines, and updates the view. Fails on an invalid line.
+    fn read_log(&mut self) -> io::Result<()> {
+        self.log.read_to_string(&mut self.rest)?;
+        let end = self.rest.rfind('\n').map_or(0, |newline| newline + 1);
+        for text in self.rest.drain(..end).as_str().lines() {
+            let line = text.parse().map_err(io::Error::other)?;
+            self.view.update(&line);
+            self.lines.push(line);
+        }
+        Ok(())
+    }
 }
 
 /// The latest state that a witness reported.
@@ -37,7 +54,7 @@ pub struct View {
     /// The witness's process, if it is in the group.
     pub me: Option<Process>,
     /// The ring and its nodes.
-    pub ring: Option<(Ring, Vec<u32>)>,
+    pub ring: Option<(Ring, Vec<NodeId>)>,
     /// Number of rings that it has seen.
     pub rings: usize,
     /// The group's members.
@@ -54,35 +71,36 @@ pub struct View {
     marks: usize,
     /// Number of messages that it has received.
     pub delivered: usize,
-    /// The last message from each process: at least the low bytes of its number, and its length.
-    last: BTreeMap<Process, (u64, usize)>,
+    /// The last message from each process: the number that it carries, and its content.
+    last: BTreeMap<Process, (u64, Body)>,
 }
 
 impl View {
-    /// Applies an event of the witness's log. A lost connection resets everything except the counts.
-    fn update(&mut self, event: &Event) {
-        match event {
-            Event::Joining(me) => self.me = Some(*me),
-            Event::Lost => {
+    /// Applies a line of the witness's log. A lost connection resets everything except the counts.
+    fn update(&mut self, line: &Line) {
+        match line {
+            Line::Joining(me) => self.me = Some(*me),
+            Line::Failed => self.pending = false,
+            Line::Marked => self.marks += 1,
+            Line::Votes(quorate, nodes) => self.votes = Some((*quorate, nodes.clone())),
+            Line::Event(Event::Joining { .. }) => {}
+            Line::Event(Event::Gone) => {
                 let View { rings, accepted, marks, delivered, .. } = *self;
                 *self = View { rings, accepted, marks, delivered, ..View::default() };
             }
-            Event::About(..) => self.pending = true,
-            Event::Accepted(number) => (self.accepted, self.pending) = (*number, false),
-            Event::Refused(_) => self.pending = false,
-            Event::Marked => self.marks += 1,
-            Event::Delivered(from, tag, body) => {
+            Line::Event(Event::Sending { .. }) => self.pending = true,
+            Line::Event(Event::Accepted(number)) => (self.accepted, self.pending) = (*number, false),
+            Line::Event(Event::Delivered { from, number, body }) => {
                 self.delivered += 1;
-                self.last.insert(*from, (*tag, body.length));
+                self.last.insert(*from, (*number, *body));
             }
-            Event::Leaving => (self.me, self.pending) = (None, false),
-            Event::Group(Change { members, .. }) => self.members.clone_from(members),
-            Event::Ring(ring, nodes) => {
+            Line::Event(Event::Leaving) => (self.me, self.pending) = (None, false),
+            Line::Event(Event::Changed(change)) => self.members.clone_from(&change.members),
+            Line::Event(Event::Ring(ring, nodes)) => {
                 self.rings += 1;
                 self.ring = Some((*ring, nodes.clone()));
             }
-            Event::Quorum(quorum) => self.quorum = Some(quorum.clone()),
-            Event::Votes(quorate, nodes) => self.votes = Some((*quorate, nodes.clone())),
+            Line::Event(Event::Quorum(quorum)) => self.quorum = Some(quorum.clone()),
         }
     }
 
@@ -95,10 +113,7 @@ impl View {
     /// Returns whether the last message from a process has this number, as far as its length shows. Always true for
     /// number 0, which means that the process has sent nothing.
     fn is_last_received(&self, from: Process, number: u64) -> bool {
-        number == 0
-            || self.last.get(&from).is_some_and(|(tag, length)| {
-                if *length < 8 { number & ((1 << (length * 8)) - 1) == *tag } else { number == *tag }
-            })
+        number == 0 || self.last.get(&from).is_some_and(|(carried, body)| body.can_be(*carried, number))
     }
 }
 
@@ -146,14 +161,21 @@ impl WitnessedRing {
         let (name, mut command) = (format!("witness-{seed}"), self.cluster.command(host, &self.program)?);
         command.arg(seed).stdin(Stdio::piped());
         let program = Some(Program::spawn(command, self.cluster.open_log(host, &name)?)?);
-        let (node, log) = (u32::try_from(host + 1).map_err(io::Error::other)?, self.cluster.log_path(host, &name));
-        self.witnesses.push(Witness { node, program, log: Log::open(&log)?, view: View::default(), seen: 0 });
+        let log = File::open(self.cluster.log_path(host, &name))?;
+        self.witnesses.push(Witness {
+            host,
+            program,
+            log,
+            rest: String::new(),
+            lines: Vec::new(),
+            view: View::default(),
+        });
         self.send_traffic_settings()
     }
 
     /// Kills a host's witnesses with SIGKILL.
     pub fn kill_witness(&mut self, host: usize) {
-        self.witnesses.iter_mut().filter(|witness| witness.node as usize == host + 1).for_each(|witness| {
+        self.witnesses.iter_mut().filter(|witness| witness.host == host).for_each(|witness| {
             witness.program = None;
         });
     }
@@ -161,7 +183,7 @@ impl WitnessedRing {
     /// Writes a line such as `leave` or `join` to the input of a host's witness. Does nothing if the witness was
     /// killed.
     pub fn send_command(&mut self, host: usize, command: &str) -> io::Result<()> {
-        let of_host = self.witnesses.iter_mut().filter(|witness| witness.node as usize == host + 1);
+        let of_host = self.witnesses.iter_mut().filter(|witness| witness.host == host);
         for program in of_host.filter_map(|witness| witness.program.as_mut()) {
             if let Some(input) = program.input() {
                 writeln!(input, "{command}")?;
@@ -185,20 +207,14 @@ impl WitnessedRing {
     /// Reads the logs and returns the latest state that a host's witness reported. Fails if the witness was killed.
     pub fn view(&mut self, host: usize) -> io::Result<View> {
         self.read_logs()?;
-        let mut of_host = self.witnesses.iter().filter(|witness| witness.node as usize == host + 1);
+        let mut of_host = self.witnesses.iter().filter(|witness| witness.host == host);
         let living = of_host.find(|witness| witness.program.is_some());
         living.map(|witness| witness.view.clone()).ok_or_else(|| io::Error::other("no witness there"))
     }
 
     /// Reads the new lines of all witnesses' logs and updates their views. Fails on an invalid line.
     fn read_logs(&mut self) -> io::Result<()> {
-        for witness in &mut self.witnesses {
-            witness.log.read()?;
-            let fresh = &witness.log.events[witness.seen..];
-            fresh.iter().for_each(|event| witness.view.update(event));
-            witness.seen = witness.log.events.len();
-        }
-        Ok(())
+        self.witnesses.iter_mut().try_for_each(Witness::read_log)
     }
 
     /// Reads the witnesses' logs and polls `holds` until it returns true. Fails if `holds` fails, or after 60 seconds
@@ -249,19 +265,18 @@ impl WitnessedRing {
     }
 
     /// Returns the violated guarantees in all logs. The witnesses must have been drained.
-    pub fn judge(&mut self) -> io::Result<Vec<String>> {
+    pub fn judge(&mut self) -> io::Result<Vec<BrokenGuarantee>> {
         self.read_logs()?;
-        let witnesses: Vec<check::Witness> = self
+        let witnesses: Vec<witness::Witness> = self
             .witnesses
             .iter()
-            .map(|witness| check::Witness {
-                node: witness.node,
-                is_drained: witness.program.is_some() && witness.view.me.is_some(),
-                reports_leaves: self.cluster.builds()[witness.node as usize - 1].member.has(Part::COROSYNC),
-                events: &witness.log.events,
+            .map(|witness| witness::Witness {
+                is_running: witness.program.is_some(),
+                is_upstream: !self.cluster.builds()[witness.host].member.has(Part::COROSYNC),
+                lines: &witness.lines,
             })
             .collect();
-        Ok(check::find_violations(&witnesses, self.cluster.size()))
+        Ok(witness::find_violations(&witnesses, self.cluster.size()))
     }
 
     /// Returns the number of deliveries in all logs.
@@ -278,7 +293,7 @@ impl WitnessedRing {
             text += &format!(
                 "  {}: me {me:?}, ring {ring:?}, members {members:?}, quorum {quorum:?}, sent {accepted}, pending {pending}, \
                  last received {last:?}\n",
-                host_name(witness.node as usize - 1)
+                host_name(witness.host)
             );
         }
         text + &self.cluster.log_tails()
@@ -292,17 +307,21 @@ fn views_agree(views: &[View], hosts: &[usize], votes: usize) -> bool {
     let mut members: Vec<Process> = views.iter().filter_map(|view| view.me).collect();
     members.sort();
     let majority = hosts.len() * 2 > votes;
-    nodes.iter().map(|node| *node as usize).eq(hosts.iter().map(|host| host + 1))
+    nodes.iter().map(|node| node.0 as usize).eq(hosts.iter().map(|host| host + 1))
         && views.iter().all(|view| {
             view.ring.as_ref().is_some_and(|ring| ring.0 == *id && ring.1 == *nodes)
                 && (view.members == members || view.me.is_none())
                 && view
                     .quorum
                     .as_ref()
-                    .is_some_and(|now| now.quorate == majority && now.ring == *id && now.nodes == *nodes)
+                    .is_some_and(|now| now.is_quorate == majority && now.ring == *id && now.nodes == *nodes)
                 && view.votes.as_ref().is_some_and(|(quorate, states)| {
                     *quorate == majority
-                        && states.iter().filter(|(_, state)| *state == 1).map(|(node, _)| node).eq(nodes.iter())
+                        && states
+                            .iter()
+                            .filter(|(_, state)| *state == 1)
+                            .map(|(node, _)| NodeId(*node))
+                            .eq(nodes.iter().copied())
                 })
         })
 }

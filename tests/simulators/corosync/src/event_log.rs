@@ -3,26 +3,9 @@
 use super::message::Id;
 use core_types::{NodeId, RingId};
 use std::cell::RefCell;
-use std::fmt;
 use std::rc::Rc;
 
-/// A process on a host. No two processes ever have the same id.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Process {
-    /// The node id of its host.
-    pub node: NodeId,
-    /// Its process id.
-    pub pid: u32,
-}
-
-impl fmt::Debug for Process {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}", self.node, self.pid)
-    }
-}
-
-/// A process that joined or left, and the reported reason (`core_corosync_messages::cpg::reason`).
-pub type Reason = (Process, u32);
+pub use ring_judge::{Event, Process, Reason};
 
 /// An event on a host.
 #[derive(Clone, Debug, PartialEq)]
@@ -78,59 +61,26 @@ pub enum HostEvent {
         ring: RingId,
     },
     /// An event of a process in a group.
-    Cpg(Process, Cpg),
+    Cpg(Process, Event),
+    /// A process in a group received a fragment of a large message.
+    Fragment(Process, Fragment),
     /// An event of the quorum device.
     Device(Device),
     /// The engine requested an action of the daemon, such as its end.
     Alarm(String),
 }
 
-/// An action of a process in a group, or an event that it received.
+/// A fragment of a large message in a group.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Cpg {
-    /// Its request to join was accepted.
-    Joining {
-        /// The group's number.
-        group: u8,
-    },
-    /// Its request to leave was accepted.
-    Leaving,
-    /// The process ended or was disconnected.
-    Gone,
-    /// Its message was accepted.
-    Sent {
-        /// The message's identity.
-        id: Id,
-        /// Number of bytes after the identity.
-        length: usize,
-    },
-    /// It received a change of the group.
-    Changed {
-        /// The members after the change.
-        members: Vec<Process>,
-        /// Processes that joined.
-        joined: Vec<Reason>,
-        /// Processes that left.
-        left: Vec<Reason>,
-    },
-    /// It received a message.
-    Delivered {
-        /// The sender according to the daemon.
-        from: Process,
-        /// Its bytes.
-        message: Vec<u8>,
-    },
-    /// It received a fragment of a large message.
-    Part {
-        /// The sender according to the daemon.
-        from: Process,
-        /// Whether this is the first fragment.
-        first: bool,
-        /// Whether this is the last fragment.
-        last: bool,
-        /// The fragment's bytes.
-        bytes: Vec<u8>,
-    },
+pub struct Fragment {
+    /// The sender according to the daemon.
+    pub from: Process,
+    /// Whether this is the first fragment.
+    pub is_first: bool,
+    /// Whether this is the last fragment.
+    pub is_last: bool,
+    /// The fragment's bytes.
+    pub bytes: Vec<u8>,
 }
 
 /// A reply to a host's quorum device.

@@ -1,6 +1,7 @@
 //! The simulation's messages. Their bytes show the sender and the whole expected content.
 
 use core_types::{NodeId, ServiceId};
+use ring_judge::{Body, Event, Process};
 use std::fmt;
 
 /// The id of the service that sends them, the probe.
@@ -35,10 +36,28 @@ impl Id {
         bytes
     }
 
+    /// Returns the event that this message was accepted, with `length` bytes after its identity.
+    pub(crate) fn accepted(self, length: usize) -> Event {
+        Event::Sending { number: self.count, body: body_of(&self.message(length)), is_accepted: true }
+    }
+
     /// Returns a message's identity, or `None` if the message is too short.
     pub fn of(message: &[u8]) -> Option<Id> {
         let word = |at: usize| Some(u32::from_ne_bytes(message.get(at..at + 4)?.try_into().ok()?));
         let count = u64::from_ne_bytes(message.get(8..16)?.try_into().ok()?);
         Some(Id { from: NodeId(word(0)?), life: word(4)?, count })
     }
+}
+
+/// Returns the event that these bytes were delivered as a message of `from`.
+pub(crate) fn delivered(from: Process, message: &[u8]) -> Event {
+    Event::Delivered { from, number: Id::of(message).map_or(0, |id| id.count), body: body_of(message) }
+}
+
+/// Returns a message's length and hash. Each step of the hash is reversible, so a change within one word always shows.
+fn body_of(message: &[u8]) -> Body {
+    let mix = |hash: u64, word: u64| (hash ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(23);
+    let (words, rest) = message.as_chunks();
+    let hash = words.iter().map(|word| u64::from_ne_bytes(*word)).fold(0, mix);
+    Body { length: message.len(), hash: rest.iter().copied().map(u64::from).fold(hash, mix) }
 }

@@ -1,7 +1,7 @@
 //! The report of a seed that violated a guarantee: the last events, and the command that repeats the run.
 
 use super::check::{BrokenGuarantee, Instance};
-use super::event_log::{Cpg, HostEvent};
+use super::event_log::{Event, Fragment, HostEvent};
 use super::plan::{Plan, SECOND};
 use core_types::{Nanos, NodeId};
 use std::collections::{BTreeMap, VecDeque};
@@ -70,12 +70,13 @@ impl History {
                 format!("delivered {:?} of {from}, {} bytes", super::Id::of(message), message.len())
             }
             HostEvent::Accepted { .. } | HostEvent::Refused(_) | HostEvent::Stored(_) if !self.trace => return,
-            HostEvent::Cpg(_, Cpg::Sent { .. } | Cpg::Delivered { .. } | Cpg::Part { .. }) if !self.trace => return,
-            HostEvent::Cpg(process, Cpg::Delivered { from, message }) => {
-                format!("{process:?} got {:?} of {from:?}, {} bytes", super::Id::of(message), message.len())
+            HostEvent::Cpg(_, Event::Sending { .. } | Event::Delivered { .. }) | HostEvent::Fragment(..)
+                if !self.trace =>
+            {
+                return;
             }
-            HostEvent::Cpg(process, Cpg::Part { from, first, last, bytes }) => {
-                format!("{process:?} got a part of {from:?}: {first} {last}, {} bytes", bytes.len())
+            HostEvent::Fragment(process, Fragment { from, is_first, is_last, bytes }) => {
+                format!("{process:?} got a fragment of {from:?}: {is_first} {is_last}, {} bytes", bytes.len())
             }
             HostEvent::Configured { ring, members, transitional } => {
                 let members: Vec<u32> = members.iter().map(|node| node.0).collect();

@@ -1,9 +1,10 @@
-//! The checkers: one file for each group of guarantees (T1-T13, Q1-Q4).
+//! Passes a run's events to `ring_judge`, and checks the guarantees that only a simulation can observe: transitional configurations
+//! (T9), the sync (T11), liveness (T12), memory and flow control (T13), and the options of votequorum (Q1-Q4).
 //!
-//! They see the events at a host's borders ([`HostEvent`]) and nothing inside the cores. They check single events at once, and
+//! The checkers see the events at a host's borders ([`HostEvent`]) and nothing inside the cores. They check single events at once, and
 //! whole histories at the end of the run.
 
-mod cpg;
+mod groups;
 mod liveness;
 mod memory;
 mod quorum;
@@ -12,6 +13,8 @@ mod totem;
 mod view;
 
 pub use memory::Memory;
+pub use ring_judge::BrokenGuarantee;
+pub(crate) use ring_judge::broken;
 
 use super::event_log::HostEvent;
 use super::voting::Voting;
@@ -20,21 +23,6 @@ use view::View;
 
 /// A running instance of a host: its node id, and a number that increases with each restart.
 pub type Instance = (NodeId, u32);
-
-/// A violated guarantee.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct BrokenGuarantee {
-    /// The guarantee, such as `T6`.
-    pub rule: &'static str,
-    /// What violates it.
-    pub text: String,
-}
-
-/// Builds a [`BrokenGuarantee`]. The text has the syntax of `format!`.
-macro_rules! broken {
-    ($rule:expr, $($request:tt)+) => { $crate::check::BrokenGuarantee { rule: $rule, text: format!($($request)+) } };
-}
-pub(crate) use broken;
 
 /// Numbers of checked events, and the highest memory use.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -60,7 +48,7 @@ pub struct Judge {
     /// The current state of all hosts.
     pub view: View,
     totem: totem::Totem,
-    cpg: cpg::Groups,
+    groups: groups::Groups,
     quorum: quorum::Quorum,
     /// The engines' memory.
     pub memory: Memory,
@@ -71,8 +59,8 @@ impl Judge {
     pub fn new(hosts: usize, voting: Voting) -> Judge {
         Judge {
             view: View::new(hosts),
-            totem: totem::Totem::default(),
-            cpg: cpg::Groups::default(),
+            totem: totem::Totem::new((voting == Voting::Plain).then_some(hosts)),
+            groups: groups::Groups::default(),
             quorum: quorum::Quorum::new(hosts, voting),
             memory: Memory::default(),
         }
@@ -85,7 +73,7 @@ impl Judge {
             return Err(broken!("T12", "{instance:?} requests {request} from its daemon"));
         }
         sync::check_event(&self.view, instance, seen)?;
-        self.cpg.check_event(&self.view, instance, seen)?;
+        self.groups.check_event(&self.view, instance, seen)?;
         self.totem.check_event(instance, seen)?;
         self.view.update(instance, seen);
         self.quorum.check_event(&self.view, now, instance, seen)
@@ -100,15 +88,14 @@ impl Judge {
 
     /// Returns whether all accepted messages were delivered to their senders, as far as these still run.
     pub fn all_delivered(&self) -> bool {
-        self.totem.find_undelivered(&self.view.running_instances()).is_none()
-            && self.cpg.find_undelivered(&self.view).is_none()
+        self.totem.judge().find_undelivered().is_none() && self.groups.judge().find_undelivered().is_none()
     }
 
     /// Returns the guarantees that the whole history violates. Call it at the end of a run. `one` means that all hosts
     /// are in one ring, so that all must be quorate.
     pub fn finish(&self, one: bool) -> Vec<BrokenGuarantee> {
-        let mut all = self.totem.finish(&self.view.running_instances());
-        all.extend(self.cpg.finish(&self.view));
+        let mut all = self.totem.finish();
+        all.extend(self.groups.finish(&self.view));
         if one {
             all.extend(self.quorum.finish(&self.view).err());
         }
@@ -123,8 +110,9 @@ impl Judge {
 
     /// Returns how many messages, rings and quorum updates were checked, and the highest memory use of an engine.
     pub fn counts(&self) -> Counts {
-        let (sent, delivered, rings) = self.totem.counts();
-        let (group_sent, group_delivered) = self.cpg.counts();
+        let (sent, delivered) = self.totem.judge().counts();
+        let rings = self.totem.count_rings();
+        let (group_sent, group_delivered) = self.groups.judge().counts();
         let memory = self.memory.highest;
         Counts { sent, delivered, rings, group_sent, group_delivered, quorum: self.quorum.reports, memory }
     }

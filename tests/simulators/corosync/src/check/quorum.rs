@@ -1,4 +1,5 @@
-//! Checks Q1-Q4: which partitions may be quorate. Every host has one vote.
+//! Checks which partitions may be quorate with votequorum's options (Q1-Q4). Every host has one vote. `ring_judge` checks the plain
+//! majority.
 
 use super::view::View;
 use super::{BrokenGuarantee, Instance, broken};
@@ -154,9 +155,6 @@ impl Quorum {
             host.smallest = members.len();
         }
         let (twice, present) = (2 * members.len(), members);
-        if voting == Voting::Plain && quorate != (twice > hosts) {
-            return Err(broken!("Q1", "{instance:?} with {present:?} of {hosts} reports quorate {quorate}"));
-        }
         if voting == Voting::WaitForAll && quorate && twice <= hosts {
             return Err(broken!("Q1", "{instance:?} with {present:?} of {hosts} is quorate"));
         }

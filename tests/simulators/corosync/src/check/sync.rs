@@ -3,27 +3,22 @@
 
 use super::view::View;
 use super::{BrokenGuarantee, Instance, broken};
-use crate::event_log::{Cpg, HostEvent};
-
-/// The reason of a process's own join (`CPG_REASON_JOIN`).
-const JOINED: u32 = 1;
+use crate::event_log::{Event, HostEvent};
 
 /// Fails (T11) if a message or the join of a process is delivered during a sync, or if the barrier is passed without
 /// exactly one state from each member. `view` must not include the event yet.
 pub(super) fn check_event(view: &View, instance: Instance, seen: &HostEvent) -> Result<(), BrokenGuarantee> {
     let Some(place) = view.places.get(&instance.0) else { return Ok(()) };
-    let syncing = place.ring.is_some() && !place.serving && !place.leaving;
+    let syncing = place.is_syncing();
     match seen {
         HostEvent::Delivered { from, .. } if syncing => {
             Err(broken!("T11", "{instance:?} got a message of {from} before its sync ended"))
         }
-        HostEvent::Cpg(process, Cpg::Delivered { from, .. }) if syncing => {
+        HostEvent::Cpg(process, Event::Delivered { from, .. }) if syncing => {
             Err(broken!("T11", "{process:?} got a message of {from:?} before the sync ended"))
         }
-        HostEvent::Cpg(process, Cpg::Changed { joined, .. })
-            if syncing && joined.iter().any(|(_, reason)| *reason == JOINED) =>
-        {
-            Err(broken!("T11", "{process:?} received a join before the sync ended: {joined:?}"))
+        HostEvent::Cpg(process, Event::Changed(change)) if syncing && change.newcomers().next().is_some() => {
+            Err(broken!("T11", "{process:?} received a join before the sync ended: {change:?}"))
         }
         HostEvent::Activated { senders } => {
             let mut senders = senders.clone();

@@ -1,19 +1,14 @@
-//! Checks T1-T9: the guarantees of extended virtual synchrony, from what each host sent and received.
+//! Passes what each host's probe sees to `ring_judge`, as the events of a process without a group. Checks what only a service can
+//! see of totem: transitional configurations (T9), gaps in a regular one (T6), stored ring ids (T7), and refused messages (T13).
 
 use super::{BrokenGuarantee, Instance, broken};
-use crate::{event_log::HostEvent, message::Id};
+use crate::{
+    event_log::{Event, HostEvent, Process},
+    message::{self, Id},
+};
 use core_types::{NodeId, RingId};
+use ring_judge::{Judge, Quorum, Ring, Verdict};
 use std::collections::{BTreeMap, BTreeSet};
-
-/// A ring, and how many disks its representative had lost when it formed the ring: only the disk keeps ring ids unique.
-type Ring = (RingId, u32);
-
-#[derive(Debug)]
-struct Sent {
-    length: usize,
-    /// The last message that the sender had received before.
-    after: Option<Id>,
-}
 
 /// What a host received in one ring.
 #[derive(Debug)]
@@ -22,90 +17,95 @@ struct Epoch {
     members: Vec<NodeId>,
     /// The nodes that came into this ring together with the host.
     came_with: Vec<NodeId>,
+    /// The messages of the regular configuration.
     regular: Vec<Id>,
-    /// Messages after the transitional configuration that ended the ring.
-    transitional: Vec<Id>,
-    /// Members of that transitional configuration.
-    leaves_with: Option<Vec<NodeId>>,
 }
 
-impl Epoch {
-    /// Returns the messages in the order of delivery: those of the regular configuration, then those of the
-    /// transitional one.
-    fn messages(&self) -> impl Iterator<Item = Id> {
-        self.regular.iter().chain(&self.transitional).copied()
-    }
-}
+/// A host in a ring: the host, its epoch there, and the next one.
+type Stay<'a> = (Instance, &'a Epoch, Option<&'a Epoch>);
 
 /// The histories of all hosts.
 #[derive(Debug, Default)]
 pub(super) struct Totem {
-    sent: BTreeMap<Id, Sent>,
+    judge: Judge,
     /// Messages that were refused and not accepted later.
     refused: BTreeSet<Id>,
     history: BTreeMap<Instance, Vec<Epoch>>,
-    places: BTreeMap<Instance, BTreeMap<Id, usize>>,
-    last_from: BTreeMap<(Instance, Instance), u64>,
-    last_delivered: BTreeMap<Instance, Id>,
-    ring_seq: BTreeMap<NodeId, u64>,
+    /// The ring in which each message was first delivered.
+    ring_of_message: BTreeMap<Id, Ring>,
+    /// The first message that was also delivered in another ring.
+    stray: Option<BrokenGuarantee>,
     stored: BTreeMap<NodeId, u64>,
+    /// The members of each transitional configuration that has not ended.
     leaving_with: BTreeMap<Instance, Vec<NodeId>>,
     disks_lost: BTreeMap<NodeId, u32>,
 }
 
-/// A host in a ring: the host, its epochs, and the index of the ring's epoch.
-type HostInRing<'a> = (Instance, &'a [Epoch], usize);
-
 impl Totem {
-    /// Adds an event to the host's history. Fails if a stored ring id, a configuration or a delivery violates a
-    /// guarantee by itself. [`Totem::finish`] compares the hosts.
-    pub(super) fn check_event(&mut self, instance: Instance, seen: &HostEvent) -> Result<(), BrokenGuarantee> {
-        match seen {
-            HostEvent::Started { disk: false } => {
-                *self.disks_lost.entry(instance.0).or_default() += 1;
-                self.ring_seq.remove(&instance.0);
-                self.stored.remove(&instance.0);
-                Ok(())
-            }
-            HostEvent::Stored(ring) => self.check_stored_ring_id(instance.0, *ring),
-            HostEvent::Configured { ring, members, transitional: true } => {
-                if let Some(epoch) = self.history.entry(instance).or_default().last_mut() {
-                    epoch.leaves_with = Some(members.clone());
+    /// Creates the checker. `voters` is as for [`Judge::new`].
+    pub(super) fn new(voters: Option<usize>) -> Totem {
+        Totem { judge: Judge::new(voters), ..Totem::default() }
+    }
+
+    pub(super) fn judge(&self) -> &Judge {
+        &self.judge
+    }
+
+    /// Adds an event to the host's history. Fails if it violates a guarantee by itself. [`Totem::finish`] compares the hosts.
+    pub(super) fn check_event(&mut self, instance: Instance, seen: &HostEvent) -> Verdict {
+        let (node, life) = instance;
+        let event = match seen {
+            HostEvent::Started { disk } => {
+                if !disk {
+                    *self.disks_lost.entry(node).or_default() += 1;
+                    self.stored.remove(&node);
+                    self.judge.forget_rings(node);
                 }
-                self.leaving_with.insert(instance, members.clone());
-                let left = members.iter().find(|node| !self.was_in_last_ring(instance, **node));
-                left.map_or(Ok(()), |node| {
-                    Err(broken!("T9", "{instance:?} moves to {ring} with {node}, which was not in its ring"))
-                })
+                Event::Joining { group: None, is_upstream: false }
+            }
+            HostEvent::Ended => Event::Gone,
+            HostEvent::Stored(ring) => return self.check_stored_ring_id(node, *ring),
+            HostEvent::Configured { ring, members, transitional: true } => {
+                return self.check_transitional_configuration(instance, *ring, members);
             }
             HostEvent::Configured { ring, members, transitional: false } => {
-                self.check_regular_configuration(instance, *ring, members)
+                Event::Ring(self.begin_epoch(instance, *ring, members)?, members.clone())
             }
             HostEvent::Refused(id) => {
                 self.refused.insert(*id);
-                Ok(())
+                return Ok(());
             }
             HostEvent::Accepted { id, length } => {
                 self.refused.remove(id);
-                let after = self.last_delivered.get(&instance).copied();
-                self.sent.insert(*id, Sent { length: *length, after });
-                Ok(())
+                id.accepted(*length)
             }
-            HostEvent::Delivered { from, message } => self.check_delivery(instance, *from, message),
-            _ => Ok(()),
-        }
+            HostEvent::Delivered { from, message } => {
+                let id = Id::of(message).ok_or_else(|| broken!("T1", "a message that no host sent"))?;
+                self.check_delivery(instance, id)?;
+                message::delivered(Process { node: *from, pid: id.life }, message)
+            }
+            // A cluster of one is quorate before its first ring.
+            HostEvent::Quorum { members, .. } if members.is_empty() => return Ok(()),
+            HostEvent::Quorum { quorate, members, ring } => {
+                let ring = self.identify_ring(instance, *ring);
+                Event::Quorum(Quorum { is_quorate: *quorate, ring, nodes: members.clone() })
+            }
+            _ => return Ok(()),
+        };
+        self.judge.check_event(Process { node, pid: life }, &event, false)
     }
 
-    /// Returns whether a node was in the ring that `instance` leaves. If `instance` leaves none, returns whether the node is that
-    /// host itself.
-    fn was_in_last_ring(&self, instance: Instance, node: NodeId) -> bool {
-        let last = self.history.get(&instance).and_then(|epochs| epochs.last());
-        last.map_or(node == instance.0, |epoch| epoch.members.contains(&node))
+    /// Returns the ring that an id means for a host: one that it has entered, or else a new one.
+    fn identify_ring(&self, instance: Instance, RingId { representative, seq }: RingId) -> Ring {
+        let mut entered = self.history.get(&instance).into_iter().flatten().rev().map(|epoch| epoch.ring);
+        let disks_lost = self.disks_lost.get(&representative).copied().unwrap_or(0);
+        let known = entered.find(|ring| ring.seq == seq && ring.representative == representative);
+        known.unwrap_or(Ring { seq, representative, disks_lost })
     }
 
     /// Records the ring id that a node wrote to disk. Fails (T7) unless its sequence number is higher than the last
     /// stored one.
-    fn check_stored_ring_id(&mut self, node: NodeId, ring: RingId) -> Result<(), BrokenGuarantee> {
+    fn check_stored_ring_id(&mut self, node: NodeId, ring: RingId) -> Verdict {
         let last = self.stored.insert(node, ring.seq).unwrap_or(0);
         if ring.seq <= last {
             return Err(broken!("T7", "{node} stores ring {ring} after seq {last:x}"));
@@ -113,89 +113,67 @@ impl Totem {
         Ok(())
     }
 
-    /// Starts the host's epoch in a new ring. Fails if no transitional configuration came before (T9). Also fails (T7)
-    /// if the ring id did not increase or was not stored, or if the host is not a member.
-    fn check_regular_configuration(
-        &mut self,
-        instance: Instance,
-        ring: RingId,
-        members: &[NodeId],
-    ) -> Result<(), BrokenGuarantee> {
-        let came_with = self
-            .leaving_with
-            .remove(&instance)
-            .ok_or_else(|| broken!("T9", "{instance:?}: no transitional configuration"))?;
-        let last = self.ring_seq.insert(instance.0, ring.seq).unwrap_or(0);
-        if ring.seq <= last {
-            return Err(broken!("T7", "{} in ring {ring} after seq {last:x}", instance.0));
+    /// Records a transitional configuration. Fails (T9) if one of its members was not in the host's last ring.
+    fn check_transitional_configuration(&mut self, instance: Instance, ring: RingId, members: &[NodeId]) -> Verdict {
+        self.leaving_with.insert(instance, members.to_vec());
+        let last = self.history.get(&instance).and_then(|epochs| epochs.last());
+        let before = last.map_or(std::slice::from_ref(&instance.0), |epoch| &epoch.members);
+        match members.iter().find(|node| !before.contains(node)) {
+            Some(node) => Err(broken!("T9", "{instance:?} moves to {ring} with {node}, which was not in its ring")),
+            None => Ok(()),
         }
-        if self.stored.get(&instance.0) != Some(&ring.seq) {
-            return Err(broken!("T7", "{} uses ring {ring} without storing it", instance.0));
-        }
-        if !members.contains(&instance.0) {
-            return Err(broken!("T7", "{instance:?} is not in its own ring {ring}"));
-        }
-        let generation = self.disks_lost.get(&ring.representative).copied().unwrap_or(0);
-        self.history.entry(instance).or_default().push(Epoch {
-            ring: (ring, generation),
-            members: members.to_vec(),
-            came_with,
-            regular: Vec::new(),
-            transitional: Vec::new(),
-            leaves_with: None,
-        });
-        Ok(())
     }
 
-    /// Adds a delivered message to the host's current epoch. Fails if it was refused (T13), was not sent like this
-    /// (T1), is a duplicate (T2), comes after a later one of its sender (T4), or comes before any ring (T6).
-    fn check_delivery(&mut self, instance: Instance, from: NodeId, message: &[u8]) -> Result<(), BrokenGuarantee> {
-        let id = Id::of(message).ok_or_else(|| broken!("T1", "a message that no host sent"))?;
+    /// Starts the host's epoch in a new ring. Fails if no transitional configuration came before (T9), or if the ring id was not
+    /// stored (T7).
+    fn begin_epoch(&mut self, instance: Instance, id: RingId, members: &[NodeId]) -> Result<Ring, BrokenGuarantee> {
+        let came_with = self.leaving_with.remove(&instance);
+        let came_with = came_with.ok_or_else(|| broken!("T9", "{instance:?}: no transitional configuration"))?;
+        if self.stored.get(&instance.0) != Some(&id.seq) {
+            return Err(broken!("T7", "{} uses ring {id} without storing it", instance.0));
+        }
+
+        let ring = self.identify_ring(instance, id);
+        let epoch = Epoch { ring, members: members.to_vec(), came_with, regular: Vec::new() };
+        self.history.entry(instance).or_default().push(epoch);
+        Ok(ring)
+    }
+
+    /// Adds a delivered message to the host's current epoch. Fails if it was refused (T13), or comes before any ring (T6).
+    fn check_delivery(&mut self, instance: Instance, id: Id) -> Verdict {
         if self.refused.contains(&id) {
             return Err(broken!("T13", "{id:?} was refused and yet delivered to {instance:?}"));
         }
-        let sent = self.sent.get(&id).ok_or_else(|| broken!("T1", "{id:?} was never sent"))?;
-        if id.from != from || message != id.message(sent.length) {
-            return Err(broken!("T1", "{id:?} arrived from {from} with other bytes at {instance:?}"));
-        }
-        let places = self.places.entry(instance).or_default();
-        let place = places.len();
-        if places.insert(id, place).is_some() {
-            return Err(broken!("T2", "{instance:?} got {id:?} twice"));
-        }
-        let last = self.last_from.insert((instance, (id.from, id.life)), id.count + 1).unwrap_or(0);
-        if id.count < last {
-            return Err(broken!("T4", "{instance:?} got {id:?} after number {}", last - 1));
-        }
-        self.last_delivered.insert(instance, id);
         let epoch = self.history.entry(instance).or_default().last_mut();
         let epoch = epoch.ok_or_else(|| broken!("T6", "{instance:?} got {id:?} before any ring"))?;
-        match epoch.leaves_with {
-            Some(_) => epoch.transitional.push(id),
-            None => epoch.regular.push(id),
+        if !self.leaving_with.contains_key(&instance) {
+            epoch.regular.push(id);
+        }
+
+        let (ring, own) = (*self.ring_of_message.entry(id).or_insert(epoch.ring), epoch.ring);
+        if ring != own {
+            self.stray
+                .get_or_insert_with(|| broken!("T9", "{id:?} is of ring {ring:?}, but of {own:?} for {instance:?}"));
         }
         Ok(())
     }
 
-    /// Returns the violations in the whole history, one of each kind. `alive`: hosts that run at the end, after a long time
-    /// without faults.
-    pub(super) fn finish(&self, alive: &[Instance]) -> Vec<BrokenGuarantee> {
-        let mut rings: BTreeMap<Ring, Vec<HostInRing<'_>>> = BTreeMap::new();
+    /// Returns the violations in the whole history, one of each kind.
+    pub(super) fn finish(&self) -> Vec<BrokenGuarantee> {
+        let mut rings: BTreeMap<Ring, Vec<Stay<'_>>> = BTreeMap::new();
         for (&instance, epochs) in &self.history {
             for (index, epoch) in epochs.iter().enumerate() {
-                rings.entry(epoch.ring).or_default().push((instance, epochs, index));
+                rings.entry(epoch.ring).or_default().push((instance, epoch, epochs.get(index + 1)));
             }
         }
-        let mut all = Vec::new();
-        all.extend(self.check_one_ring_per_message().err());
-        all.extend(self.check_causal_order().err());
-        all.extend(self.find_undelivered(alive));
-        for hosts in rings.values() {
-            let places: Vec<Positions> =
-                hosts.iter().map(|(_, epochs, index)| Positions::of(&epochs[*index])).collect();
-            for (one, p) in hosts.iter().enumerate() {
-                for (two, q) in hosts.iter().enumerate().skip(one + 1) {
-                    all.extend(self.compare_hosts_in_ring(*p, &places[one], *q, &places[two]));
+
+        let mut all = self.judge.finish();
+        all.extend(self.stray.clone());
+        for stays in rings.values() {
+            for (index, &one) in stays.iter().enumerate() {
+                for &other in &stays[..index] {
+                    all.extend(check_common_prefix(one, other).err());
+                    all.extend(check_transition(one, other).and_then(|()| check_transition(other, one)).err());
                 }
             }
         }
@@ -204,139 +182,37 @@ impl Totem {
         all
     }
 
-    /// Returns the numbers of sent messages, of deliveries, and of rings that hosts entered.
-    pub(super) fn counts(&self) -> (usize, usize, usize) {
-        let delivered = self.places.values().map(BTreeMap::len).sum();
-        (self.sent.len(), delivered, self.history.values().map(Vec::len).sum())
-    }
-
-    /// Returns a violation if a host that runs never received its own message.
-    pub(super) fn find_undelivered(&self, alive: &[Instance]) -> Option<BrokenGuarantee> {
-        let lost = |id: &&Id| {
-            let instance = (id.from, id.life);
-            alive.contains(&instance) && !self.places.get(&instance).is_some_and(|places| places.contains_key(id))
-        };
-        self.sent.keys().find(lost).map(|id| broken!("T3", "{id:?} never came back to its sender"))
-    }
-
-    /// Fails (T9) if two hosts received the same message in different rings.
-    fn check_one_ring_per_message(&self) -> Result<(), BrokenGuarantee> {
-        let mut rings = BTreeMap::new();
-        for (instance, epoch) in
-            self.history.iter().flat_map(|(instance, epochs)| epochs.iter().map(move |epoch| (instance, epoch)))
-        {
-            for id in epoch.messages() {
-                let ring = *rings.entry(id).or_insert(epoch.ring);
-                if ring != epoch.ring {
-                    let (one, other) = (ring.0, epoch.ring.0);
-                    return Err(broken!("T9", "{id:?} is of ring {one}, but of {other} for {instance:?}"));
-                }
-            }
-        }
-        Ok(())
-    }
-
-    /// Fails (T5) if a host received a message before the last one that its sender had received when sending it.
-    fn check_causal_order(&self) -> Result<(), BrokenGuarantee> {
-        for (instance, places) in &self.places {
-            for (id, place) in places {
-                let cause = self.sent.get(id).and_then(|sent| sent.after);
-                if let Some(cause) = cause
-                    && places.get(&cause).is_some_and(|before| before > place)
-                {
-                    return Err(broken!("T5", "{instance:?} got {id:?} before its cause {cause:?}"));
-                }
-            }
-        }
-        Ok(())
-    }
-
-    /// Returns the violations between two hosts in the same ring: other members (T7), another order or gaps (T6), and
-    /// differences in how they move to the next ring (T8, T9).
-    fn compare_hosts_in_ring(
-        &self,
-        p: HostInRing<'_>,
-        of_p: &Positions,
-        q: HostInRing<'_>,
-        of_q: &Positions,
-    ) -> Vec<BrokenGuarantee> {
-        let (a, b) = (&p.1[p.2], &q.1[q.2]);
-        let mut all = Vec::new();
-        if a.members != b.members {
-            let ring = a.ring.0;
-            all.push(broken!("T7", "ring {ring} is {:?} for {:?}, {:?} for {:?}", a.members, p.0, b.members, q.0));
-        }
-        all.extend(self.check_order(p.0, a, q.0, of_q).err());
-        all.extend(self.check_order(q.0, b, p.0, of_p).err());
-        let (Some(next), Some(follows)) = (p.1.get(p.2 + 1), q.1.get(q.2 + 1)) else { return all };
-        if next.ring == follows.ring {
-            all.extend(Self::check_common_move(p.0, a, of_p, q.0, b, of_q).err());
-        }
-        for (next, other, follows) in [(next, q.0, follows), (follows, p.0, next)] {
-            if next.came_with.contains(&other.0) && follows.ring.0.seq < next.ring.0.seq {
-                let (from, to) = (a.ring.0, next.ring.0);
-                all.push(broken!("T9", "{other:?} is reported to have moved along from {from} to {to}"));
-            }
-        }
-        all
-    }
-
-    /// Checks that two hosts received their common messages of a ring in the same order, without gaps up to the last common
-    /// one.
-    fn check_order(&self, p: Instance, a: &Epoch, q: Instance, of_q: &Positions) -> Result<(), BrokenGuarantee> {
-        let mut last = None;
-        for id in a.messages() {
-            let Some(&here) = of_q.all.get(&id) else { continue };
-            if last.is_some_and(|last| here < last) {
-                return Err(broken!("T6", "{p:?} and {q:?} differ in the order of {id:?} in ring {}", a.ring.0));
-            }
-            last = Some(here);
-        }
-        // If p received a message before one that q received in the regular configuration, q must have both.
-        let Some(common) = a.regular.iter().rposition(|id| of_q.regular.contains(id)) else { return Ok(()) };
-        for id in &a.regular[..common] {
-            if !of_q.regular.contains(id) {
-                let sent = self.sent.get(id);
-                return Err(broken!("T6", "{q:?} lacks {id:?} in ring {}, {p:?} has it; {sent:?}", a.ring.0));
-            }
-        }
-        Ok(())
-    }
-
-    /// Checks two hosts that move from one ring to the same next ring. They must have the same transitional
-    /// configuration, with both in it (T9), and must have received the same messages (T8).
-    fn check_common_move(
-        p: Instance,
-        a: &Epoch,
-        of_p: &Positions,
-        q: Instance,
-        b: &Epoch,
-        of_q: &Positions,
-    ) -> Result<(), BrokenGuarantee> {
-        let (Some(with_p), Some(with_q)) = (&a.leaves_with, &b.leaves_with) else { return Ok(()) };
-        let ring = a.ring.0;
-        if with_p != with_q || !with_p.contains(&p.0) || !with_p.contains(&q.0) {
-            return Err(broken!("T9", "{p:?} leaves {ring} with {with_p:?}, {q:?} with {with_q:?}"));
-        }
-        let differ =
-            |one: &Positions, other: &Positions| one.all.keys().find(|id| !other.all.contains_key(id)).copied();
-        match differ(of_p, of_q).or_else(|| differ(of_q, of_p)) {
-            Some(id) => Err(broken!("T8", "{p:?} and {q:?} leave {ring} together, but differ in {id:?}")),
-            None => Ok(()),
-        }
+    /// Returns how many times a host entered a ring.
+    pub(super) fn count_rings(&self) -> usize {
+        self.history.values().map(Vec::len).sum()
     }
 }
 
-/// The positions of a ring's messages on a host.
-struct Positions {
-    all: BTreeMap<Id, usize>,
-    regular: BTreeSet<Id>,
+/// Fails (T6) if two hosts received different messages in a regular configuration before their last common one.
+fn check_common_prefix((one, own, _): Stay<'_>, (other, theirs, _): Stay<'_>) -> Verdict {
+    let common = own.regular.iter().zip(&theirs.regular).take_while(|(own, theirs)| own == theirs).count();
+    let (rest, their_rest) = (&own.regular[common..], &theirs.regular[common..]);
+    match rest.iter().find(|id| their_rest.contains(id)) {
+        Some(id) => {
+            let (first, second) = (rest[0], their_rest[0]);
+            Err(broken!("T6", "up to {id:?} in ring {:?}, {one:?} got {first:?} and {other:?} {second:?}", own.ring))
+        }
+        None => Ok(()),
+    }
 }
 
-impl Positions {
-    /// Indexes an epoch's messages by their position in the order of delivery.
-    fn of(epoch: &Epoch) -> Positions {
-        let all = epoch.messages().enumerate().map(|(place, id)| (id, place)).collect();
-        Positions { all, regular: epoch.regular.iter().copied().collect() }
+/// Fails (T9) unless a host's transitional configuration has the other host if both move to the same ring, and lacks it if the
+/// other had an earlier ring in between.
+fn check_transition((one, own, next): Stay<'_>, (other, _, their_next): Stay<'_>) -> Verdict {
+    let (Some(next), Some(their_next)) = (next, their_next) else { return Ok(()) };
+    let (from, to, with) = (own.ring, next.ring, &next.came_with);
+    let is_along = with.contains(&other.0);
+
+    if to == their_next.ring && (!is_along || *with != their_next.came_with) {
+        return Err(broken!("T9", "{one:?} leaves {from:?} with {with:?}, {other:?} with {:?}", their_next.came_with));
     }
+    if is_along && their_next.ring.seq < to.seq {
+        return Err(broken!("T9", "{other:?} is reported to have moved along from {from:?} to {to:?}"));
+    }
+    Ok(())
 }

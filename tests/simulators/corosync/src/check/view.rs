@@ -20,6 +20,13 @@ pub struct HostState {
     pub serving: bool,
 }
 
+impl HostState {
+    /// Returns whether the host is in a ring whose sync has not ended.
+    pub(super) fn is_syncing(&self) -> bool {
+        self.ring.is_some() && !self.serving && !self.leaving
+    }
+}
+
 /// The state of all hosts.
 #[derive(Clone, Debug)]
 pub struct View {
@@ -57,11 +64,6 @@ impl View {
             }
             _ => {}
         }
-    }
-
-    /// Returns the node id and life of each host that runs, paused hosts included.
-    pub fn running_instances(&self) -> Vec<Instance> {
-        self.places.iter().map(|(&node, place)| (node, place.life)).collect()
     }
 
     /// Returns each ring, with its members, in which all members have ended the sync and none has received a

@@ -1,8 +1,8 @@
 //! A process that uses groups, and the events that the daemon sends it.
 
 use crate::{
-    event_log::{Cpg, Process, Reason},
-    message::Id,
+    event_log::{Event, Fragment, HostEvent, Process, Reason},
+    message::{self, Id},
 };
 use core_corosync_messages::cpg::ipc::{
     ConfchgEvent, DeliverEvent, JoinRequest, LeaveRequest, McastRequest, PartialDeliverEvent, PartialMcastRequest,
@@ -11,6 +11,7 @@ use core_corosync_messages::cpg::ipc::{
 use core_corosync_messages::cpg::{Address, GroupName, partial};
 use core_types::mar::ResponseHeader;
 use core_types::{CsError, NodeId};
+use ring_judge::Change;
 use std::collections::VecDeque;
 use zerocopy::{FromBytes, IntoBytes};
 
@@ -91,7 +92,7 @@ impl Client {
     /// Handles the `cs_error_t` for the first queued action, which stays queued if it must be repeated. Returns the
     /// event to record, and whether the process must wait before it tries again. An unfragmented message gets no reply;
     /// the caller passes `CS_OK` for it.
-    pub fn handle_reply(&mut self, error: i32) -> (Option<Cpg>, bool) {
+    pub fn handle_reply(&mut self, error: i32) -> (Option<Event>, bool) {
         let Some(action) = self.actions.pop_front() else { return (None, false) };
         if error == CsError::TryAgain as i32 {
             self.actions.push_front(action);
@@ -99,11 +100,13 @@ impl Client {
         }
         let accepted = error == CsError::code(Ok(()));
         match action {
-            ClientAction::Join if accepted => (Some(Cpg::Joining { group: self.group }), false),
+            ClientAction::Join if accepted => {
+                (Some(Event::Joining { group: Some(self.group), is_upstream: false }), false)
+            }
             ClientAction::Leave if accepted => {
                 self.left = true;
                 self.actions.clear();
-                (Some(Cpg::Leaving), false)
+                (Some(Event::Leaving), false)
             }
             ClientAction::Leave if error == CsError::Busy as i32 => {
                 // its join was not delivered yet
@@ -129,10 +132,10 @@ impl Client {
 
     /// Advances the process's message number after a message was accepted. Returns the event to record for that
     /// message.
-    fn count_sent_message(&mut self, length: usize) -> Cpg {
+    fn count_sent_message(&mut self, length: usize) -> Event {
         let id = self.next_id();
         self.sent += 1;
-        Cpg::Sent { id, length }
+        id.accepted(length)
     }
 }
 
@@ -145,8 +148,8 @@ fn process(address: &Address) -> Process {
     Process { node: NodeId(address.nodeid), pid: address.pid }
 }
 
-/// Decodes an event for a process. Returns `None` for events that are not checked.
-pub(super) fn decode_event(event: &[u8]) -> Option<Cpg> {
+/// Decodes an event for the process `to`. Returns `None` for events that are not checked.
+pub(super) fn decode_event(to: Process, event: &[u8]) -> Option<HostEvent> {
     let (header, _) = ResponseHeader::read_from_prefix(event).ok()?;
     match header.id {
         response::CONFCHG => {
@@ -157,22 +160,22 @@ pub(super) fn decode_event(event: &[u8]) -> Option<Cpg> {
             let (members, changes) = addresses.split_at_checked(head.members as usize)?;
             let (left, joined) = changes.split_at_checked(head.left as usize)?;
             let reasons = |list: &[Address]| list.iter().map(|a| (process(a), a.reason)).collect::<Vec<Reason>>();
-            Some(Cpg::Changed {
-                members: members.iter().map(process).collect(),
-                joined: reasons(joined),
-                left: reasons(left),
-            })
+            let change =
+                Change { members: members.iter().map(process).collect(), joined: reasons(joined), left: reasons(left) };
+            Some(HostEvent::Cpg(to, Event::Changed(change)))
         }
         response::DELIVER => {
             let (head, body) = DeliverEvent::read_from_prefix(event).ok()?;
             let from = Process { node: NodeId(head.nodeid), pid: head.pid };
-            Some(Cpg::Delivered { from, message: body.get(..head.msglen as usize)?.to_vec() })
+            Some(HostEvent::Cpg(to, message::delivered(from, body.get(..head.msglen as usize)?)))
         }
         response::PARTIAL_DELIVER => {
             let (head, body) = PartialDeliverEvent::read_from_prefix(event).ok()?;
             let from = Process { node: NodeId(head.nodeid), pid: head.pid };
             let bytes = body.get(..head.fraglen as usize)?.to_vec();
-            Some(Cpg::Part { from, first: head.part == partial::FIRST, last: head.part == partial::LAST, bytes })
+            let fragment =
+                Fragment { from, is_first: head.part == partial::FIRST, is_last: head.part == partial::LAST, bytes };
+            Some(HostEvent::Fragment(to, fragment))
         }
         _ => None,
     }

@@ -237,7 +237,7 @@ impl Running {
         let Some(connection) = self.shell.connections.remove(&conn) else { return };
         self.clients.remove(&conn);
         if let Owner::Process(process) = connection.owner {
-            self.event_log.borrow_mut().record(|| HostEvent::Cpg(process, event_log::Cpg::Gone));
+            self.event_log.borrow_mut().record(|| HostEvent::Cpg(process, event_log::Event::Gone));
         }
         self.call_engine(|engine, shell| engine.client_disconnected(shell, conn));
     }

@@ -216,8 +216,10 @@ impl Shell for SimulatedShell {
             }
             // Waiting events are recorded now, because their position among the host's other events counts.
             let bytes = parts.concat();
-            if let (Owner::Process(process), Some(event)) = (connection.owner, super::client::decode_event(&bytes)) {
-                self.event_log.borrow_mut().record(|| HostEvent::Cpg(process, event));
+            if let Owner::Process(process) = connection.owner
+                && let Some(event) = super::client::decode_event(process, &bytes)
+            {
+                self.event_log.borrow_mut().record(|| event);
             }
         });
     }

@@ -13,7 +13,7 @@ use corosync_sim::{
     Id, Plan,
     check::BrokenGuarantee,
     cluster::Cluster,
-    event_log::{Cpg, HostEvent, Process, Reason},
+    event_log::{Event, HostEvent, Process, Reason},
     faults::Fault,
     host::ClientAction,
     voting::Voting,
@@ -112,13 +112,14 @@ impl Engines {
 
     /// Converts a CPG event for a process into deliveries for its daemon, and updates the known members. `None` for
     /// other kinds of events, and for unknown processes or messages.
-    fn convert_cpg_event(&mut self, process: Process, event: Cpg) -> Option<Deliveries> {
+    fn convert_cpg_event(&mut self, process: Process, event: Event) -> Option<Deliveries> {
         let (&(node, part), connection) = self.connections.iter_mut().find(|(_, own)| own.process == process)?;
         match event {
-            Cpg::Changed { members, joined, left } => {
+            Event::Changed(change) => {
                 let address = |(process, reason): Reason| Address::new(process.node.0, process.pid, reason);
-                let members: Vec<Address> = members.into_iter().map(|member| address((member, 0))).collect();
-                let [joined, left] = [joined, left].map(|list| list.into_iter().map(address).collect::<Vec<_>>());
+                let members: Vec<Address> = change.members.into_iter().map(|member| address((member, 0))).collect();
+                let [joined, left] =
+                    [change.joined, change.left].map(|list| list.into_iter().map(address).collect::<Vec<_>>());
                 let change = Change { members: &members, left: &left, joined: &joined };
                 let before = connection.members.hosts_before(change);
                 connection.members.change(change, &|_| None);
@@ -127,8 +128,8 @@ impl Engines {
                 let reports = before.into_iter().chain([connection.members.hosts()]);
                 Some(reports.map(|hosts| (node, part, delivery(hosts))).collect())
             }
-            Cpg::Delivered { from, message } => {
-                let id = Id::of(&message)?;
+            Event::Delivered { from, number, .. } => {
+                let id = Id { from: from.node, life: from.pid, count: number };
                 let (message, missing) = self.messages.remove(&id)?;
                 if missing > 1 {
                     self.messages.insert(id, (message.clone(), missing - 1));

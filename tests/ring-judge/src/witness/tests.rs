@@ -2,31 +2,46 @@
 
 use super::*;
 
-const FIRST: &str = "I 1:10\nC 1:10:0,2:20:0 - 2:20:4\nT 1.8 1,2\nQ 1 1.8 1,2\n\
+const FIRST: &str = "I 1:10\nC 1:10:0,2:20:0 - 1:10:1\nT 1.8 1,2\nQ 1 1.8 1,2\n\
     A 1 9 aa\nS 1\nD 1:10 1 9 aa\nD 2:20 1 9 bb\nA 2 9 cc\nS 2\nD 1:10 2 9 cc\nD 2:20 2 9 dd\n\
     C 1:10:0 2:20:3 -\nT 1.12 1\nQ 0 1.12 1\nA 3 1 ee\nS 3\nD 1:10 3 1 ee\n";
-const SECOND: &str = "I 2:20\nC 1:10:0,2:20:0 - 1:10:4\nT 1.8 1,2\nQ 1 1.8 1,2\n\
+const SECOND: &str = "I 2:20\nC 2:20:0 - 2:20:1\nC 1:10:0,2:20:0 - 1:10:1\nT 1.8 1,2\nQ 1 1.8 1,2\n\
     A 1 9 bb\nS 1\nD 1:10 1 9 aa\nD 2:20 1 9 bb\nA 2 9 dd\nS 2\nD 1:10 2 9 cc\nD 2:20 2 9 dd\nX\n";
 
 /// Returns the judge's report on two logs in a cluster of two. The first witness is drained.
 fn judge_logs(first: &str, second: &str) -> Vec<String> {
-    judge_logs_with(true, first, second)
+    judge_logs_with(false, first, second)
 }
 
-/// Returns the same as [`judge_logs`], with `reports_leaves` set for the second witness.
-fn judge_logs_with(reports_leaves: bool, first: &str, second: &str) -> Vec<String> {
-    let events = |text: &str| text.lines().map(|line| line.parse().unwrap()).collect::<Vec<Event>>();
-    let (first, second) = (events(first), events(second));
-    let first = Witness { node: 1, is_drained: true, reports_leaves: true, events: &first };
-    let second = Witness { node: 2, is_drained: false, reports_leaves, events: &second };
-    find_violations(&[first, second], 2)
+/// Returns the same as [`judge_logs`], with `is_upstream` set for the second witness.
+fn judge_logs_with(is_upstream: bool, first: &str, second: &str) -> Vec<String> {
+    let lines = |text: &str| text.lines().map(|line| line.parse().unwrap()).collect::<Vec<Line>>();
+    let (first, second) = (lines(first), lines(second));
+    let first = Witness { is_running: true, is_upstream: false, lines: &first };
+    let second = Witness { is_running: false, is_upstream, lines: &second };
+    find_violations(&[first, second], 2).iter().map(|broken| format!("{}: {}", broken.rule, broken.text)).collect()
 }
 
 /// Checks that the first log violates a guarantee after one passage is replaced.
 fn assert_violates(promise: &str, from: &str, to: &str) {
     assert!(FIRST.contains(from), "{from:?}");
     let found = judge_logs(&FIRST.replacen(from, to, 1), SECOND);
-    assert!(found.iter().any(|line| line.starts_with(promise)), "{promise}: {found:?}");
+    assert!(found.iter().any(|line| line.starts_with(&format!("{promise}:"))), "{promise}: {found:?}");
+}
+
+#[test]
+fn valid_lines_are_parsed_and_others_refused() {
+    let one = Process { node: NodeId(1), pid: 20 };
+    let change = Change { members: vec![one], left: vec![], joined: vec![(one, 1)] };
+    assert_eq!("C 1:20:0 - 1:20:1".parse(), Ok(Line::Event(Event::Changed(change))));
+
+    let ring = Ring { seq: 8, representative: NodeId(1), disks_lost: 0 };
+    assert_eq!("T 1.8 2,1".parse(), Ok(Line::Event(Event::Ring(ring, vec![NodeId(1), NodeId(2)]))));
+
+    let delivered = Event::Delivered { from: one, number: 7, body: Body { length: 9, hash: 255 } };
+    assert_eq!("D 1:20 7 9 ff".parse(), Ok(Line::Event(delivered)));
+    assert!("D 1:20 7 9".parse::<Line>().is_err());
+    assert!("C 1:20 - -".parse::<Line>().is_err());
 }
 
 #[test]
@@ -47,9 +62,26 @@ fn each_violated_guarantee_is_found() {
     assert_violates("T6", "D 1:10 2 9 cc\nD 2:20 2 9 dd\n", "D 2:20 2 9 dd\nD 1:10 2 9 cc\n");
     assert_violates("T7", "T 1.8 1,2", "T 1.8 1,2,3");
     assert_violates("T7", "T 1.12 1\n", "T 1.4 1\n");
-    assert_violates("T11", "C 1:10:0,2:20:0 - 2:20:4", "C 1:10:0 - 1:10:1");
+    assert_violates("T11", "C 1:10:0,2:20:0 - 1:10:1", "C 1:10:0 - 1:10:1");
     assert_violates("T11", "C 1:10:0 2:20:3 -", "C 1:10:0 3:30:3 -");
     assert_violates("Q1", "Q 0 1.12 1", "Q 1 1.12 1");
+}
+
+#[test]
+fn a_membership_begins_with_one_join_and_its_first_message() {
+    assert_violates("T11", "- 1:10:1", "- 2:20:4");
+    assert_violates("T11", "A 2 9 cc", "C 1:10:0,2:20:0 - 2:20:1\nA 2 9 cc");
+
+    let lines = judge_logs(FIRST, &SECOND.replace("D 1:10 1 9 aa\n", ""));
+    assert!(lines.iter().any(|line| line.starts_with("T4")), "{lines:?}");
+}
+
+#[test]
+fn only_upstream_may_deliver_anything_after_a_leave() {
+    let second = SECOND.replace('X', "L\nC - 1:10:3,2:20:2 -\nD 1:10 3 1 ee\nX");
+    assert_eq!(judge_logs_with(true, FIRST, &second), Vec::<String>::new());
+    let lines = judge_logs(FIRST, &second);
+    assert!(lines.iter().any(|line| line.starts_with("T11")), "{lines:?}");
 }
 
 #[test]
@@ -99,12 +131,12 @@ fn only_the_reference_may_omit_members_that_were_away() {
     let together = "C 1:10:0,2:20:0 - 2:20:4\nT 1.16 1,2\nQ 1 1.16 1,2\n";
     let first = format!("{FIRST}{together}A 4 9 ff\nS 4\nD 1:10 4 9 ff\n");
     let second = format!("{}T 1.16 1,2\nQ 1 1.16 1,2\nD 1:10 4 9 ff\nX\n", SECOND.trim_end_matches("X\n"));
-    assert_eq!(judge_logs_with(false, &first, &second), Vec::<String>::new());
+    assert_eq!(judge_logs_with(true, &first, &second), Vec::<String>::new());
     let lines = judge_logs(&first, &second);
     assert!(lines.iter().any(|line| line.starts_with("T4")), "{lines:?}");
     // If its sender has not seen node 2 leave and join, there is no reason to miss the message.
     let both = first.replace("C 1:10:0 2:20:3 -\nT 1.12 1\nQ 0 1.12 1\n", "").replace(together, "T 1.16 1,2\n");
-    let lines = judge_logs_with(false, &both, &second);
+    let lines = judge_logs_with(true, &both, &second);
     assert!(lines.iter().any(|line| line.starts_with("T4")), "{lines:?}");
 }
 
