@@ -1,8 +1,11 @@
-//! The daemons of the reference and of Systole in one ring, with faults; see `harness::rings`.
+//! Upstream's and Systole's daemons in one ring, with faults; see `harness::rings`.
 
 use harness::{
     Test, hosts,
-    rings::trials::{self, Step, Trial},
+    rings::{
+        description::{PREFIX, RingTest},
+        trials,
+    },
 };
 use testkit::{cluster::Member, lan};
 use xtask::{Result, layout, packages, settings, stage::Stage};
@@ -14,43 +17,48 @@ fn main() -> std::process::ExitCode {
     harness::Program { set_up: || lan::require_rights().and_then(|()| packages::for_check()), width: 4 }.run(tests())
 }
 
+/// Returns the test that `ONLY` names, or else the listed ones that it selects as `RINGS:FAULTS`.
 fn tests() -> Result<Vec<Test>> {
     let (only, seed) = (settings::text("ONLY"), settings::parse("FROM", FIXED_SEED)?);
-    let (ring, fault) = only.split_once(':').unwrap_or((&only, ""));
-    let select = |trials: Vec<Trial>| {
-        trials.into_iter().filter_map(|mut trial| {
-            trial.faults.retain(|own| own.name.contains(fault));
-            (trial.name().contains(ring) && !trial.faults.is_empty()).then_some(trial)
-        })
-    };
+    let (rings, faults) = only.split_once(':').unwrap_or((&only, ""));
 
-    // Not for plain `cargo test`: the token's deadline is meant for an optimised Corosync.
-    let sample = select(trials::short_trials()).map(|trial| test("sample", &trial, FIXED_SEED));
-    Ok(sample.chain(select(trials::all_trials()).map(|trial| test("all", &trial, seed))).collect())
+    let mut names = Vec::new();
+    if rings.starts_with(PREFIX) {
+        names.push(("named", rings.to_owned(), seed));
+    } else {
+        // Not for plain `cargo test`: the token's deadline is meant for an optimised Corosync.
+        names.extend(trials::SAMPLE.map(|name| ("sample", name.to_owned(), FIXED_SEED)));
+        names.extend(trials::all_names().into_iter().map(|name| ("all", name, seed)));
+    }
+
+    let mut tests = Vec::new();
+    for (group, name, seed) in names {
+        let mut ring: RingTest = name.parse()?;
+        ring.network.seed = seed;
+        ring.faults.retain(|fault| fault.word.contains(faults));
+        if name.contains(rings) && !ring.faults.is_empty() {
+            trials::require_checkable(&ring)?;
+            tests.push(test(group, &ring));
+        }
+    }
+    Ok(tests)
 }
 
-fn test(group: &'static str, trial: &Trial, seed: u64) -> Test {
-    let on = |folder, members: Vec<Member>| {
-        let trial = trial.clone();
-        move |stage: &Stage| run(folder, &trial, &members, seed, stage)
+fn test(group: &'static str, ring: &RingTest) -> Test {
+    let on = |group, members: Vec<Member>| {
+        let ring = ring.clone();
+        move |stage: &Stage| run(group, &ring, &members, stage)
     };
 
-    let test = Test::new(format!("{group}/{}", trial.name()), on(group, trial.hosts.to_vec()));
-    match hosts::control(trial.hosts) {
+    let test = Test::new(format!("{group}/{}", ring.name), on(group, ring.members.clone()));
+    match hosts::control(&ring.members) {
         Some(control) => test.with_control(on("control", control)),
         None => test,
     }
 }
 
-fn run(folder: &str, trial: &Trial, members: &[Member], seed: u64, stage: &Stage) -> Result<()> {
-    let folder = layout::target()?.join("clusters").join(folder);
-    let mut outcome = Ok(());
-    let mut report = |step: Step, seconds| match step.outcome {
-        Ok(()) => println!("ok: {} ({seconds} s)", step.name),
-        Err(reason) => {
-            outcome = Err(format!("{} with FROM={seed}: {reason}; logs are in {}", step.name, folder.display()));
-        }
-    };
-    trials::run(trial, &hosts::builds(members, stage)?, seed, &hosts::compile_witness()?, &folder, &mut report);
-    outcome
+fn run(group: &str, ring: &RingTest, members: &[Member], stage: &Stage) -> Result<()> {
+    let directory = layout::target()?.join("clusters").join(group).join(&ring.name);
+    trials::run(ring, &hosts::builds(members, stage)?, &directory)
+        .map_err(|reason| format!("with FROM={}, {reason}; logs are in {}", ring.network.seed, directory.display()))
 }

@@ -1,4 +1,4 @@
-//! Faults for a cluster, and the expected results.
+//! The faults of real rings, and the results that `make rings` expects.
 //!
 //! Exceptions and limits:
 //! - A full disk, 20 % loss on one path, and a one-way cut without the relay are only tested on Systole. With a full disk, the daemon may exit.
@@ -9,69 +9,159 @@
 //!   rotations, so it can end the next recovery without the missing messages, and deliver later ones.
 //! - The loss of a disk's write cache is not simulated.
 
-use super::witnessed::{View, WitnessedRing};
+use super::{
+    sick,
+    witnessed::{View, WitnessedRing, all_hosts, require_success, to_text},
+};
 use core_types::{MILLIS, NodeId};
+use corosync_sim::sickness::Sickness;
 use nix::sys::signal::Signal;
 use std::{
     thread,
     time::{Duration, Instant},
 };
-use testkit::network_conditions::{NetworkConditions, PathConditions};
+use testkit::{
+    cluster::{DEBIAN, Member, OUR_COROSYNC, conf::NetworkSettings},
+    network_conditions::{NetworkConditions, PathConditions},
+};
 
-/// A fault with all its steps and the checks of their results. The cluster is complete before and after it, and its members
-/// send messages all the time.
+/// A fault. The ring is complete before and after it, and its members send messages all the time.
 #[derive(Debug, Clone, Copy)]
 pub struct Fault {
-    /// The name in reports.
-    pub name: &'static str,
-    /// Minimum number of hosts.
-    pub hosts: usize,
-    /// Minimum number of links.
-    pub links: usize,
-    /// Which hosts must run Systole, because the reference's behaviour is not tested.
-    pub needs: Needs,
-    /// Causes the fault and checks the results.
-    pub act: fn(&mut WitnessedRing) -> Result<(), String>,
+    /// Its word in the name of a test.
+    pub word: &'static str,
+    /// What happens.
+    pub kind: Kind,
 }
 
-/// The hosts that must run Systole for a fault.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Needs {
-    /// None.
-    Any,
-    /// The last one.
-    Last,
-    /// All of them, with knet.
-    AllWithKnet,
+/// What happens in a fault.
+#[derive(Debug, Clone, Copy)]
+pub enum Kind {
+    /// The network of the first nodes is degraded for a while.
+    Degraded(Sickness),
+    /// The last node is away for a while.
+    Absent(Absence),
+    /// Its daemon crashes while the disks of all other nodes are slow. Their daemons must have preloaded `slow-disk.c`.
+    SlowDisk,
+    /// Reloads raise `token` tenfold, and lower it again.
+    Reload,
+    /// A function causes the fault and checks the results.
+    Scripted(fn(&mut WitnessedRing) -> Result<(), String>),
 }
 
 /// All faults.
-pub const ALL: [Fault; 15] = [
-    new_fault("traffic, 1 byte to 1 MiB", 1, 1, send_traffic),
-    new_fault("processes leave, join and are killed", 1, 1, replace_processes),
-    new_fault("kill -9 of a daemon", 2, 1, kill_daemon),
-    new_fault("a daemon is stopped in order", 3, 1, stop_daemon),
-    new_fault("SIGSTOP past the token's time", 2, 1, pause_daemon),
-    new_fault("power loss", 2, 1, lose_power),
-    new_fault("cut and healed", 2, 1, split_network),
-    new_fault("one-way cut", 2, 1, cut_one_way),
-    Fault { needs: Needs::AllWithKnet, ..new_fault("a broken path without the relay", 3, 1, break_path_without_relay) },
-    Fault { needs: Needs::AllWithKnet, ..new_fault("a lossy link is reported", 2, 1, report_lossy_link) },
-    new_fault("one of two links cut and healed, then the other", 2, 2, cut_links),
-    new_fault("30 % loss", 2, 1, lose_frames),
-    new_fault("delay, jitter, reorder, duplicates", 2, 1, delay_frames),
-    new_fault("/dev/shm full", 1, 1, fill_shm),
-    Fault { name: "disk full", hosts: 2, links: 1, needs: Needs::Last, act: fill_disk },
+pub const ALL: [Fault; 27] = [
+    Fault::new("traffic", Kind::Scripted(send_traffic)),
+    Fault::new("processes", Kind::Scripted(replace_processes)),
+    Fault::new("crash", Kind::Absent(Absence::Crash)),
+    Fault::new("stop", Kind::Absent(Absence::Stop)),
+    Fault::new("freeze", Kind::Absent(Absence::Freeze)),
+    Fault::new("power-off", Kind::Absent(Absence::PowerOff)),
+    Fault::new("split", Kind::Absent(Absence::Split)),
+    Fault::new("cut-path", Kind::Scripted(cut_one_way)),
+    Fault::new("no-relay", Kind::Scripted(break_path_without_relay)),
+    Fault::new("lossy-link", Kind::Scripted(report_lossy_link)),
+    Fault::new("each-link", Kind::Scripted(cut_links)),
+    Fault::new("heavy-loss", Kind::Scripted(lose_frames)),
+    Fault::new("reorder", Kind::Scripted(delay_frames)),
+    Fault::new("full-shm", Kind::Scripted(fill_shm)),
+    Fault::new("full-disk", Kind::Scripted(fill_disk)),
+    Fault::new("cable", Kind::Degraded(Sickness::PulledCable)),
+    Fault::new("flap", Kind::Degraded(Sickness::FlappingPort)),
+    Fault::new("deaf", Kind::Degraded(Sickness::Deaf)),
+    Fault::new("mute", Kind::Degraded(Sickness::Mute)),
+    Fault::new("path", Kind::Degraded(Sickness::BrokenPath)),
+    Fault::new("bond", Kind::Degraded(Sickness::HalfDeadBond)),
+    Fault::new("two-from-two", Kind::Degraded(Sickness::TwoFromTwo)),
+    Fault::new("loss", Kind::Degraded(Sickness::Loss)),
+    Fault::new("mtu", Kind::Degraded(Sickness::BlackHole)),
+    Fault::new("queue", Kind::Degraded(Sickness::FullQueue)),
+    Fault::new("slow-disk", Kind::SlowDisk),
+    Fault::new("reload", Kind::Reload),
 ];
 
-/// Returns a fault that needs at least `hosts` hosts and `links` links, and applies to any build.
-const fn new_fault(
-    name: &'static str,
-    hosts: usize,
-    links: usize,
-    act: fn(&mut WitnessedRing) -> Result<(), String>,
-) -> Fault {
-    Fault { name, hosts, links, needs: Needs::Any, act }
+impl Fault {
+    const fn new(word: &'static str, kind: Kind) -> Fault {
+        Fault { word, kind }
+    }
+
+    /// Returns what a ring lacks for [`Fault::check`], if anything.
+    pub(super) fn find_obstacle(&self, members: &[Member], network: NetworkSettings) -> Option<&'static str> {
+        let is_our_knet = network.transport == "knet" && members.iter().all(|member| *member == OUR_COROSYNC);
+        match self.word {
+            "slow-disk" | "reload" => Some("`make parity`"),
+            "stop" | "no-relay" if members.len() < 3 => Some("three nodes"),
+            "no-relay" | "lossy-link" if !is_our_knet => Some("knet, and Systole on all nodes"),
+            "each-link" if network.links < 2 => Some("two links"),
+            "full-disk" if !members.ends_with(&[OUR_COROSYNC]) => Some("Systole on the last node"),
+            "freeze" if members == [DEBIAN; 2] && network.transport == "udpu" => Some("knet, Systole or three nodes"),
+            _ => None,
+        }
+    }
+
+    /// Returns whether the word `all` includes this fault in a ring. It leaves out degraded networks, which take a minute each.
+    pub(super) fn is_usual_in(&self, members: &[Member], network: NetworkSettings) -> bool {
+        !matches!(self.kind, Kind::Degraded(_)) && self.find_obstacle(members, network).is_none()
+    }
+
+    /// Causes the fault, repairs it, and checks how the ring reacts.
+    pub(super) fn check(&self, ring: &mut WitnessedRing) -> Result<(), String> {
+        match self.kind {
+            Kind::Degraded(sickness) => {
+                sick::degrade(ring, sickness)?;
+                ring.await_agreement(&all_hosts(ring))
+            }
+            Kind::Absent(absence) => check_absence(ring, absence),
+            Kind::Scripted(script) => script(ring),
+            Kind::SlowDisk | Kind::Reload => Err("only `make parity` has this fault".to_owned()),
+        }
+    }
+}
+
+/// Why a node is away.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Absence {
+    /// Its daemon gets SIGKILL.
+    Crash,
+    /// Its daemon gets SIGTERM.
+    Stop,
+    /// Its daemon gets SIGSTOP.
+    Freeze,
+    /// It loses its power, and keeps its disk.
+    PowerOff,
+    /// It is cut off from the others.
+    Split,
+}
+
+impl Absence {
+    /// Takes a host away. Does not wait for the others to notice.
+    pub(super) fn begin(self, ring: &mut WitnessedRing, host: usize) -> Result<(), String> {
+        match self {
+            Absence::Crash => ring.cluster.kill_corosync(host),
+            Absence::Stop => ring.cluster.signal_corosync(host, Signal::SIGTERM)?,
+            Absence::Freeze => ring.cluster.signal_corosync(host, Signal::SIGSTOP)?,
+            Absence::PowerOff => {
+                ring.cluster.power_off(host);
+                ring.kill_witness(host);
+            }
+            Absence::Split => ring.cluster.lan().split(&[host]),
+        }
+        Ok(())
+    }
+
+    /// Brings the host back. Does not wait for the ring.
+    pub(super) fn end(self, ring: &mut WitnessedRing, host: usize) -> Result<(), String> {
+        match self {
+            Absence::Crash | Absence::Stop => ring.cluster.start_corosync(host)?,
+            Absence::Freeze => ring.cluster.signal_corosync(host, Signal::SIGCONT)?,
+            Absence::PowerOff => {
+                ring.cluster.restore_power(host)?;
+                ring.start_programs(host)?;
+            }
+            Absence::Split => ring.cluster.lan().heal_all(),
+        }
+        Ok(())
+    }
 }
 
 /// Messages per second from each member, and their maximum length in bytes.
@@ -81,15 +171,6 @@ const LIGHT_TRAFFIC: (u32, usize) = (30, 5000);
 
 /// Number of deliveries that show that traffic continues.
 const DELIVERIES_MIN: usize = 100;
-
-pub(super) fn to_text(error: std::io::Error) -> String {
-    error.to_string()
-}
-
-/// Returns the indexes of all hosts, with or without power.
-fn all_hosts(ring: &WitnessedRing) -> Vec<usize> {
-    (0..ring.cluster.size()).collect()
-}
 
 /// Returns the host that the fault happens to, which is always the last, and the others.
 fn choose_host(ring: &WitnessedRing) -> (usize, Vec<usize>) {
@@ -154,69 +235,31 @@ fn replace_processes(ring: &mut WitnessedRing) -> Result<(), String> {
     if after[..host] == before[..host] { Ok(()) } else { Err(format!("the ring changed: {before:?}, {after:?}")) }
 }
 
-/// Kills the last host's daemon with SIGKILL. The others must form a ring without it. After its restart, the host must
-/// rejoin and receive messages.
-fn kill_daemon(ring: &mut WitnessedRing) -> Result<(), String> {
+/// Takes the last host away. The others must form a ring without it. Afterwards, it must rejoin and receive messages.
+fn check_absence(ring: &mut WitnessedRing, absence: Absence) -> Result<(), String> {
     let (host, others) = choose_host(ring);
     start_traffic(ring, USUAL_TRAFFIC)?;
-    ring.cluster.kill_corosync(host);
+    absence.begin(ring, host)?;
     ring.await_agreement(&others)?;
-    ring.cluster.start_corosync(host)?;
-    ring.await_agreement(&all_hosts(ring))?;
-    await_deliveries(ring, host)
-}
 
-/// Stops the last host's daemon with SIGTERM. The others must form a ring and no longer expect its vote. After its
-/// restart, the host must rejoin and receive messages.
-fn stop_daemon(ring: &mut WitnessedRing) -> Result<(), String> {
-    let (host, others) = choose_host(ring);
-    start_traffic(ring, USUAL_TRAFFIC)?;
-    ring.cluster.signal_corosync(host, Signal::SIGTERM)?;
-    ring.await_views("its end", |ring| Ok(!ring.cluster.has_corosync(host)))?;
-    ring.await_agreement(&others)?;
-    require_success(ring, 0, &format!("corosync-quorumtool -s | grep -x 'Expected votes:   {}'", others.len()))?;
-    ring.cluster.start_corosync(host)?;
-    ring.await_agreement(&all_hosts(ring))?;
-    await_deliveries(ring, host)
-}
+    match absence {
+        Absence::Stop => {
+            ring.await_views("its end", |ring| Ok(!ring.cluster.has_corosync(host)))?;
+            require_success(
+                ring,
+                0,
+                &format!("corosync-quorumtool -s | grep -x 'Expected votes:   {}'", others.len()),
+            )?;
+        }
+        Absence::Freeze => await_deliveries(ring, 0)?,
+        Absence::Split => {
+            ring.await_agreement(&[host])?;
+            await_deliveries(ring, host)?;
+        }
+        Absence::Crash | Absence::PowerOff => {}
+    }
 
-/// Pauses the last host's daemon with SIGSTOP until the others deliver messages in a ring without it. After SIGCONT,
-/// the host must rejoin and receive messages.
-fn pause_daemon(ring: &mut WitnessedRing) -> Result<(), String> {
-    let (host, others) = choose_host(ring);
-    start_traffic(ring, USUAL_TRAFFIC)?;
-    ring.cluster.signal_corosync(host, Signal::SIGSTOP)?;
-    ring.await_agreement(&others)?;
-    await_deliveries(ring, 0)?;
-    ring.cluster.signal_corosync(host, Signal::SIGCONT)?;
-    ring.await_agreement(&all_hosts(ring))?;
-    await_deliveries(ring, host)
-}
-
-/// Cuts the last host's power. The others must form a ring without it. After a restart with its disk, the host must
-/// rejoin and receive messages.
-fn lose_power(ring: &mut WitnessedRing) -> Result<(), String> {
-    let (host, others) = choose_host(ring);
-    start_traffic(ring, USUAL_TRAFFIC)?;
-    ring.cluster.power_off(host);
-    ring.kill_witness(host);
-    ring.await_agreement(&others)?;
-    ring.cluster.restore_power(host)?;
-    ring.start_programs(host)?;
-    ring.await_agreement(&all_hosts(ring))?;
-    await_deliveries(ring, host)
-}
-
-/// Cuts the last host off from the others. Both partitions must form rings, and the lone host must still deliver
-/// messages. After healing, they must merge.
-fn split_network(ring: &mut WitnessedRing) -> Result<(), String> {
-    let (host, others) = choose_host(ring);
-    start_traffic(ring, USUAL_TRAFFIC)?;
-    ring.cluster.lan().split(&[host]);
-    ring.await_agreement(&others)?;
-    ring.await_agreement(&[host])?;
-    await_deliveries(ring, host)?;
-    ring.cluster.lan().heal_all();
+    absence.end(ring, host)?;
     ring.await_agreement(&all_hosts(ring))?;
     await_deliveries(ring, host)
 }
@@ -363,11 +406,6 @@ fn delay_frames(ring: &mut WitnessedRing) -> Result<(), String> {
 /// Applies loss, delay and copies to all of the cluster's networks.
 fn set_conditions(ring: &WitnessedRing, conditions: NetworkConditions) {
     (0..ring.cluster.settings().links).for_each(|network| ring.cluster.lan().set_conditions(network, conditions));
-}
-
-/// Runs a shell command on a host, for at most 20 seconds. Fails with its output unless it succeeds.
-pub(super) fn require_success(ring: &WitnessedRing, host: usize, line: &str) -> Result<(), String> {
-    ring.cluster.run_checked(host, 20, &["sh", "-c", line]).map(drop)
 }
 
 /// Fills /dev/shm. Connected clients must stay connected. New ones are refused, and served when there is room again.

@@ -3,38 +3,24 @@
 //! The fault concerns the first hosts, and the event the last one.
 
 use super::{
-    faults::{require_success, to_text},
-    sick::{SAMPLE_INTERVAL, sample, set_paths, settle},
-    witnessed::WitnessedRing,
+    description::RingTest,
+    faults::{Absence, Kind},
+    sick::{SECOND, degrade, elapsed, next_samples},
+    witnessed::{WitnessedRing, require_success, to_text},
 };
-use core_types::{MILLIS, Nanos};
+use core_types::Nanos;
 use corosync_sim::{
     service_meter::{Sample, ServiceMeter},
-    sickness::{FLAP, Sickness},
+    sickness::Sickness,
 };
-use nix::sys::signal::Signal;
-use std::{thread, time::Instant};
+use std::time::Instant;
 
-const SECOND: Nanos = 1000 * MILLIS;
 /// Time from the repair to the next event. Upstream has usually recovered by then, while a quarantine still runs.
 const EVENT_DELAY: Nanos = 7 * SECOND;
 /// Time after an event in which five nodes would have excluded one.
 const EVENT_WATCH: Nanos = 14 * SECOND;
 /// Maximum time for a complete ring.
 const RING_TIMEOUT: Nanos = 90 * SECOND;
-
-/// What happens soon after the repair.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Sequel {
-    /// Reloads raise `token` tenfold, and lower it again.
-    Reload,
-    /// The last node stops cleanly, and starts again.
-    Stop,
-    /// Its daemon is killed, and starts again.
-    Crash,
-    /// The same while the disks of all other nodes are slow. Their daemons must have preloaded `slow-disk.c`.
-    SlowDisk,
-}
 
 /// What the nodes have gone through.
 #[derive(Clone, Debug)]
@@ -54,16 +40,6 @@ struct Repaired<'a> {
     /// The number of hosts that stay up. They are the first ones.
     staying: usize,
     time: Nanos,
-}
-
-fn elapsed(since: Instant) -> Nanos {
-    since.elapsed().as_nanos() as Nanos
-}
-
-/// Returns the next sample of each host.
-fn next_samples(ring: &mut WitnessedRing) -> Result<Vec<Sample>, String> {
-    thread::sleep(SAMPLE_INTERVAL);
-    (0..ring.cluster.size()).map(|host| Ok(sample(&ring.view(host).map_err(to_text)?))).collect()
 }
 
 /// Returns whether each of these first hosts is quorate and in a ring with all of them.
@@ -118,58 +94,52 @@ impl<'a> Repaired<'a> {
         Ok(())
     }
 
-    /// Ends the last daemon with a signal, and starts it again once the others have noticed that.
-    fn restart(&mut self, signal: Signal) -> Result<(), String> {
+    /// Takes the last host away, and brings it back once the others have noticed that.
+    fn restart(&mut self, absence: Absence) -> Result<(), String> {
         // One of a pair cannot show whether the repair has worked.
         if self.staying == 2 {
             self.await_ring()?;
         }
 
         self.staying -= 1;
-        self.ring.cluster.signal_corosync(self.staying, signal)?;
+        absence.begin(self.ring, self.staying)?;
         self.watch(EVENT_WATCH)?;
-        self.ring.cluster.start_corosync(self.staying)
+        absence.end(self.ring, self.staying)
     }
 }
 
-/// Returns how long a fault lasts. A port flaps three times.
-fn duration_of(sickness: Sickness) -> Nanos {
-    match sickness {
-        Sickness::FlappingPort => 2 * FLAP.1 + FLAP.0 - SECOND / 10,
-        Sickness::FullQueue => 8 * SECOND,
-        _ => 40 * SECOND,
+/// Returns the degraded network of a test, and the event after its repair. Fails if [`measure`] cannot run the test.
+pub fn fault_and_event(test: &RingTest) -> Result<(Sickness, Kind), String> {
+    let kinds: Vec<Kind> = test.faults.iter().map(|fault| fault.kind).collect();
+    match kinds[..] {
+        [
+            Kind::Degraded(sickness),
+            event @ (Kind::Reload | Kind::SlowDisk | Kind::Absent(Absence::Stop | Absence::Crash)),
+        ] => Ok((sickness, event)),
+        _ => Err(format!(
+            "{}: a comparison needs a degraded network, and then reload, stop, crash or slow-disk",
+            test.name
+        )),
     }
 }
 
-/// Waits for the ring, and takes it through a fault, its repair and an event.
-pub fn measure(ring: &mut WitnessedRing, sickness: Sickness, sequel: Sequel) -> Result<Recovery, String> {
-    let hosts = ring.cluster.size();
+/// Waits for the ring, and takes it through a test's fault, its repair and the event.
+pub fn measure(ring: &mut WitnessedRing, test: &RingTest) -> Result<Recovery, String> {
+    let (sickness, event) = fault_and_event(test)?;
     Repaired::new(ring).await_ring()?;
-    if sickness == Sickness::Deaf {
-        // It would also fall mute once its ARP entries expire. The kernel chooses that time at random, between 15 and 45 s.
-        require_success(ring, 0, "echo 3600000 | tee /proc/sys/net/ipv4/neigh/*/base_reachable_time_ms")?;
-    }
-    settle(ring, (1, if sickness == Sickness::FullQueue { 50 } else { 1400 }))?;
+    let fault = degrade(ring, sickness)?;
 
-    let (begin, mut last, mut fault) = (Instant::now(), 0, ServiceMeter::new(hosts));
-    while last < duration_of(sickness) {
-        set_paths(ring, sickness, last);
-        let (samples, now) = (next_samples(ring)?, elapsed(begin));
-        fault.record(&samples, now - last);
-        last = now;
-    }
-
-    ring.cluster.lan().heal_all();
     let mut repaired = Repaired::new(ring);
     repaired.watch(EVENT_DELAY)?;
-
-    if sequel == Sequel::SlowDisk {
-        (0..hosts - 1).try_for_each(|host| require_success(repaired.ring, host, "touch /run/slow-disk"))?;
-    }
-    match sequel {
-        Sequel::Reload => repaired.reload()?,
-        Sequel::Stop => repaired.restart(Signal::SIGTERM)?,
-        Sequel::Crash | Sequel::SlowDisk => repaired.restart(Signal::SIGKILL)?,
+    match event {
+        Kind::Reload => repaired.reload()?,
+        Kind::Absent(absence) => repaired.restart(absence)?,
+        Kind::SlowDisk => {
+            (0..repaired.staying - 1)
+                .try_for_each(|host| require_success(repaired.ring, host, "touch /run/slow-disk"))?;
+            repaired.restart(Absence::Crash)?;
+        }
+        Kind::Degraded(_) | Kind::Scripted(_) => unreachable!("these are no events"),
     }
     let rejoin = repaired.await_ring()?;
     Ok(Recovery { fault, time: repaired.time, rejoin })

@@ -1,13 +1,10 @@
 //! Measures the service of a real ring while its network is sick, or one node's log blocks.
 
-use super::{
-    faults::{require_success, to_text},
-    witnessed::{View, WitnessedRing},
-};
+use super::witnessed::{View, WitnessedRing, require_success, to_text};
 use core_types::{MILLIS, Nanos};
 use corosync_sim::{
     service_meter::{Sample, ServiceMeter},
-    sickness::{Sickness, all_paths},
+    sickness::{FLAP, Sickness, all_paths},
 };
 use nix::{fcntl::OFlag, sys::stat::Mode, unistd::mkfifo};
 use std::{
@@ -22,12 +19,13 @@ use std::{
 };
 
 /// Interval between samples.
-pub(super) const SAMPLE_INTERVAL: Duration = Duration::from_millis(25);
+const SAMPLE_INTERVAL: Duration = Duration::from_millis(25);
 /// Messages per second from each host, and their maximum length in bytes. Some are longer than a black hole allows.
 const TRAFFIC: (u32, usize) = (3, 1400);
 /// Time after which the timeouts of new links have their usual length.
 const LINKS_SETTLED: Duration = Duration::from_secs(11);
-const MINUTE: Nanos = 60_000 * MILLIS;
+pub(super) const SECOND: Nanos = 1000 * MILLIS;
+const MINUTE: Nanos = 60 * SECOND;
 /// The log file that blocks.
 const LOG_FILE: &str = "/run/blocked.log";
 
@@ -105,7 +103,7 @@ pub fn measure(ring: &mut WitnessedRing, ailment: Ailment) -> Result<Course, Str
             set_paths(ring, sickness, last);
         }
         thread::sleep(SAMPLE_INTERVAL);
-        let (views, now) = (views(ring).map_err(to_text)?, begin.elapsed().as_nanos() as Nanos);
+        let (views, now) = (views(ring).map_err(to_text)?, elapsed(begin));
         if now >= ailment.measured().end {
             let rings = views.iter().zip(&before).map(|(view, before)| view.rings - before.rings).max().unwrap_or(0);
             return Ok(Course { meter, rings });
@@ -118,8 +116,47 @@ pub fn measure(ring: &mut WitnessedRing, ailment: Ailment) -> Result<Course, Str
     }
 }
 
+pub(super) fn elapsed(since: Instant) -> Nanos {
+    since.elapsed().as_nanos() as Nanos
+}
+
+/// Returns the next sample of each host.
+pub(super) fn next_samples(ring: &mut WitnessedRing) -> Result<Vec<Sample>, String> {
+    thread::sleep(SAMPLE_INTERVAL);
+    (0..ring.cluster.size()).map(|host| Ok(sample(&ring.view(host).map_err(to_text)?))).collect()
+}
+
+/// Returns how long a fault lasts. A port flaps three times.
+fn duration_of(sickness: Sickness) -> Nanos {
+    match sickness {
+        Sickness::FlappingPort => 2 * FLAP.1 + FLAP.0 - SECOND / 10,
+        Sickness::FullQueue => 8 * SECOND,
+        _ => 40 * SECOND,
+    }
+}
+
+/// Degrades the network of a complete ring for a while, and repairs it. Returns the service during that time.
+pub(super) fn degrade(ring: &mut WitnessedRing, sickness: Sickness) -> Result<ServiceMeter, String> {
+    if sickness == Sickness::Deaf {
+        // It would also fall mute once its ARP entries expire. The kernel chooses that time at random, between 15 and 45 s.
+        require_success(ring, 0, "echo 3600000 | tee /proc/sys/net/ipv4/neigh/*/base_reachable_time_ms")?;
+    }
+    settle(ring, (1, if sickness == Sickness::FullQueue { 50 } else { 1400 }))?;
+
+    let (begin, mut last, mut fault) = (Instant::now(), 0, ServiceMeter::new(ring.cluster.size()));
+    while last < duration_of(sickness) {
+        set_paths(ring, sickness, last);
+        let (samples, now) = (next_samples(ring)?, elapsed(begin));
+        fault.record(&samples, now - last);
+        last = now;
+    }
+
+    ring.cluster.lan().heal_all();
+    Ok(fault)
+}
+
 /// Starts this traffic in a complete ring, and waits until the links have their usual timeouts.
-pub(super) fn settle(ring: &mut WitnessedRing, (rate, length): (u32, usize)) -> Result<(), String> {
+fn settle(ring: &mut WitnessedRing, (rate, length): (u32, usize)) -> Result<(), String> {
     // Under some faults, the reference retransmits without a pause. With its real-time priority, it would stop the other rings.
     for host in 0..ring.cluster.size() {
         require_success(ring, host, "chrt --all-tasks --other --pid 0 $(pidof corosync)")?;
@@ -130,7 +167,7 @@ pub(super) fn settle(ring: &mut WitnessedRing, (rate, length): (u32, usize)) -> 
 }
 
 /// Gives all paths the conditions that a fault has after this time.
-pub(super) fn set_paths(ring: &WitnessedRing, sickness: Sickness, elapsed: Nanos) {
+fn set_paths(ring: &WitnessedRing, sickness: Sickness, elapsed: Nanos) {
     let hosts = ring.cluster.size();
     for (from, to) in all_paths(hosts) {
         ring.cluster.lan().set_path(0, from, to, sickness.path((from, to), hosts, elapsed));
@@ -138,7 +175,7 @@ pub(super) fn set_paths(ring: &WitnessedRing, sickness: Sickness, elapsed: Nanos
 }
 
 /// Returns what a witness knows.
-pub(super) fn sample(view: &View) -> Sample {
+fn sample(view: &View) -> Sample {
     let Some(quorum) = &view.quorum else { return Sample::default() };
     Sample {
         ring: quorum.ring.seq,

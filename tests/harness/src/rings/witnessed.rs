@@ -117,6 +117,11 @@ impl View {
     }
 }
 
+/// Returns further lines for the quorum section: with more than two members, one that was stopped cleanly no longer counts.
+pub(super) fn usual_quorum(members: usize) -> &'static str {
+    if members > 2 { "\tallow_downscale: 1\n" } else { "" }
+}
+
 /// A cluster whose members run corosync and a witness.
 #[derive(Debug)]
 pub struct WitnessedRing {
@@ -129,10 +134,8 @@ pub struct WitnessedRing {
 
 impl WitnessedRing {
     /// Starts a member for each build, with a witness (the compiled `program`). Logs go to `folder`. Does not wait for the ring.
-    /// With more than two members, one that was stopped in order no longer counts.
     pub fn start(builds: &[Build], settings: NetworkSettings, program: &Path, folder: &Path) -> Result<Self, String> {
-        let quorum = if builds.len() > 2 { "\tallow_downscale: 1\n" } else { "" };
-        WitnessedRing::start_on(Cluster::start(builds, settings, quorum, folder)?, program)
+        WitnessedRing::start_on(Cluster::start(builds, settings, usual_quorum(builds.len()), folder)?, program)
     }
 
     /// Does the same on hosts that run no daemons yet.
@@ -298,6 +301,20 @@ impl WitnessedRing {
         }
         text + &self.cluster.log_tails()
     }
+}
+
+pub(super) fn to_text(error: std::io::Error) -> String {
+    error.to_string()
+}
+
+/// Returns the indexes of all hosts, with or without power.
+pub(super) fn all_hosts(ring: &WitnessedRing) -> Vec<usize> {
+    (0..ring.cluster.size()).collect()
+}
+
+/// Runs a shell command on a host, for at most 20 seconds. Fails with its output unless it succeeds.
+pub(super) fn require_success(ring: &WitnessedRing, host: usize, line: &str) -> Result<(), String> {
+    ring.cluster.run_checked(host, 20, &["sh", "-c", line]).map(drop)
 }
 
 /// Returns whether all views show one ring of exactly `hosts` (sorted), a group of exactly their processes, and the

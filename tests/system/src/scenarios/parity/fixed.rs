@@ -29,7 +29,7 @@ pub(super) struct Case {
 impl Case {
     /// Returns whether the scenario is for Corosync alone.
     pub(super) fn is_ring(&self) -> bool {
-        self.name.starts_with(super::rings::PREFIX)
+        self.name.starts_with(harness::rings::description::PREFIX)
     }
 
     /// Returns whether the name is the path of a scenario file.
@@ -59,7 +59,7 @@ impl Case {
     /// Fails unless the name describes a scenario.
     pub(super) fn check_name(&self) -> xtask::Result<()> {
         if self.is_ring() {
-            super::rings::Scenario::parse(&self.name).map(drop)
+            super::rings::Comparison::parse(&self.name).map(drop)
         } else if super::words::real_case(&self.name)?.is_some() {
             // The configuration may not have been downloaded yet.
             Ok(())
