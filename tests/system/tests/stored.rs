@@ -1,7 +1,7 @@
 //! The scenarios in `stored`, on the clusters that they name.
 
 use harness::Test;
-use system_tests::{clusters::select, scenarios::drill};
+use system_tests::clusters::{scenarios, select};
 use xtask::{Result, settings};
 
 fn main() -> std::process::ExitCode {
@@ -10,6 +10,6 @@ fn main() -> std::process::ExitCode {
 
 /// Returns the tests that the words of `ONLY` select. A word may end with other members, as in `flight-start-debian,debian,debian`.
 fn tests() -> Result<Vec<Test>> {
-    let all = drill::cases("stored")?;
+    let all = scenarios("stored")?;
     Ok(settings::text("ONLY").split(' ').flat_map(|word| select(&all, word)).map(|case| case.test()).collect())
 }

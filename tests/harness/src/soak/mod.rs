@@ -169,7 +169,7 @@ fn await_resources(cluster: &Cluster) -> Result<(), String> {
 
 /// Runs the commands of [`ROUND`] on a member again and again until `ended` is set. Returns the number of rounds. A
 /// failure sets `ended`, which ends the whole run.
-pub(super) fn run_rounds(cluster: &Cluster, host: usize, ended: &AtomicBool) -> Result<u64, String> {
+fn run_rounds(cluster: &Cluster, host: usize, ended: &AtomicBool) -> Result<u64, String> {
     let (mut rounds, mut next) = (0, Instant::now());
     while !ended.load(Ordering::Relaxed) {
         rounds += 1;

@@ -2,8 +2,7 @@
 
 use super::{
     AGENT, Cluster, LONG_TIMEOUT, SHORT_TIMEOUT, TIMEOUT, await_power_switch, configure, crm_resource, find_dc,
-    handover::await_calm, host_name, kills::kill_and_await_restart, locate_resource, members, move_to,
-    remove_resources, run_script,
+    host_name, kill_and_await_restart, locate_resource, members, move_to, remove_resources, run_script,
 };
 use std::{thread, time::Duration};
 use testkit::cluster::Part;
@@ -42,6 +41,11 @@ pub(super) fn await_status(cluster: &Cluster, expected: &[&str]) -> Result<(), S
         expected.iter().all(|text| output.contains(text))
     };
     cluster.wait_until(TIMEOUT, &format!("crm_mon shows {expected:?}"), holds)
+}
+
+/// Waits until the cluster has nothing to do.
+fn await_calm(cluster: &Cluster, host: usize) -> Result<(), String> {
+    cluster.run_checked(host, 2 * LONG_TIMEOUT, &["crm_resource", "--wait", "--timeout", "100s"]).map(drop)
 }
 
 /// Returns inode and modification time of the resource's state file on the remote host, which change with each start.

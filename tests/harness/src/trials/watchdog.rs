@@ -3,8 +3,7 @@
 //! A file stands in for the watchdog. sbd itself calls reboot(2) when its timeout has passed, which ends a virtual host.
 
 use super::{
-    Cluster, SHORT_TIMEOUT, Step, TIMEOUT, add_power_switch, configure, crm_resource,
-    kills::kill_and_await_restart,
+    Cluster, SHORT_TIMEOUT, Step, TIMEOUT, add_power_switch, configure, crm_resource, kill_and_await_restart,
     locate_resource, members,
     remotes::{REMOTE, RESOURCE, SHARE_KEY, STATE, await_status, remote_address, resource_start_stamp},
     run_script,

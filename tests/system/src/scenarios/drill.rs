@@ -1,11 +1,8 @@
 //! Runs a scenario as a test: the invariants and its own expectations judge it.
 
-use crate::{
-    clusters::Case,
-    scenarios::{
-        driver::{self, FILE, Purpose, Stacks},
-        parity,
-    },
+use crate::scenarios::{
+    driver::{self, FILE, Purpose, Stacks},
+    parity,
 };
 use harness::Test;
 use scenario::{Feature, Scenario, Venue};
@@ -13,7 +10,7 @@ use std::{
     fs,
     path::{Path, PathBuf},
 };
-use testkit::cluster::{DEBIAN, DEBIAN_13, Member, Members, SYSTOLE, describe};
+use testkit::cluster::{DEBIAN, DEBIAN_13, Member, SYSTOLE, describe};
 use xtask::{Result, layout, stage::Stage};
 
 /// Returns the scenarios in a directory of this crate's `tests`, each with its file's name without the extension.
@@ -23,20 +20,6 @@ pub fn stored(directory: &str) -> Result<Vec<(String, Scenario)>> {
         .into_iter()
         .map(read)
         .collect()
-}
-
-/// Returns the scenarios in such a directory, once for each of their `lineups`. Without that setting, all members run Systole.
-pub fn cases(directory: &str) -> Result<Vec<Case<Scenario>>> {
-    let mut cases = Vec::new();
-    for (name, scenario) in stored(directory)? {
-        let parse = |word: &str| word.parse().map_err(|reason| format!("{}: `{word}`: {reason}", scenario.name));
-        let mut lineups: Vec<Members> = scenario.lineups().map(parse).collect::<Result<_>>()?;
-        if lineups.is_empty() {
-            lineups.push(Members(vec![SYSTOLE; scenario.members().len()]));
-        }
-        cases.extend(lineups.into_iter().map(|members| Case { name: name.clone(), members, steps: scenario.clone() }));
-    }
-    Ok(cases)
 }
 
 /// Returns a seed's scenario. Its errors name the lines of the copy that a failed run leaves.

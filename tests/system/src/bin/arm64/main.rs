@@ -1,7 +1,8 @@
 //! Builds all libraries and programs for arm64 on a machine with another processor, and runs them under qemu.
 
-use harness::{abi, trials};
+use harness::abi;
 use std::{fs, path::Path, process::Command};
+use system_tests::{clusters, scenarios::drill};
 use xtask::{
     Result, debootstrap, layout, packages, run,
     stage::{self, Stage},
@@ -21,14 +22,14 @@ const LIBRARIES: [&str; 3] = [
 /// Unpacks the packages, and lets their links lead to files of the same folder.
 const UNPACK: &str = include_str!("unpack.sh");
 
-/// The trial in which Systole's member has the programs for arm64. It is the first to take over the address.
-const TRIAL: &str = "stacks-controller-debian,debian,systole";
+/// The scenario in which Systole's member has the programs for arm64. It is the first to take over the address.
+const SCENARIO: &str = "stacks-controller-debian,debian,systole";
 
 fn main() -> std::process::ExitCode {
     xtask::exit_code(check())
 }
 
-/// Compares the libraries' symbols with those of Debian's for arm64. If this machine runs such programs, also runs [`TRIAL`].
+/// Compares the libraries' symbols with those of Debian's for arm64. If this machine runs such programs, also runs [`SCENARIO`].
 fn check() -> Result<()> {
     harness::hosts::set_up()?;
     packages::for_arm64()?;
@@ -44,11 +45,11 @@ fn check() -> Result<()> {
         tally.record(&format!("symbols of {soname}"), abi::compare(&stage.libdir.join(&soname), &reference, |_| true));
     }
     if Path::new("/proc/sys/fs/binfmt_misc/qemu-aarch64").exists() {
-        for (trial, members) in trials::select_trials(TRIAL) {
-            tally.record(TRIAL, trials::run(TRIAL, &trial, &members, trials::on_hosts, &stage));
+        for case in clusters::select(&clusters::scenarios("clusters")?, SCENARIO) {
+            tally.record(SCENARIO, drill::run(&case.name, &case.steps, &case.members, &stage).map(drop));
         }
     } else {
-        tally.skip(&format!("{TRIAL}: this machine runs no programs for arm64: apt-get install qemu-user-static"));
+        tally.skip(&format!("{SCENARIO}: this machine runs no programs for arm64: apt-get install qemu-user-static"));
     }
     tally.print_summary()
 }
