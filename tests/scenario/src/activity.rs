@@ -94,15 +94,14 @@ impl Activity {
 
     /// Checks [`Rule::Once`].
     pub(crate) fn check_once(&self) -> Verdict {
-        for resource in Resource::ALL {
-            let exclusive = exclusive_role(resource);
-            let counts = |host: &Host| self.claim((resource, *host)) >= exclusive && !self.cut_off.contains(host);
-            let hosts: Vec<Host> = Host::ALL.into_iter().filter(counts).collect();
-            if hosts.len() > 1 {
-                return Err((Rule::Once, format!("{} is {exclusive:?} on {hosts:?}", resource.id())));
-            }
-        }
-        Ok(())
+        let places = self.roles.keys().chain(self.running.keys()).copied();
+        let claims: BTreeSet<Place> =
+            places.filter(|place| self.is_exclusive(*place) && !self.cut_off.contains(&place.1)).collect();
+
+        let mut neighbours = claims.iter().zip(claims.iter().skip(1));
+        neighbours.find(|(one, other)| one.0 == other.0).map_or(Ok(()), |(&(resource, one), &(_, other))| {
+            Err((Rule::Once, format!("{resource:?} is {:?} on {one:?} and {other:?}", exclusive_role(resource))))
+        })
     }
 
     pub(crate) fn is_cut_off(&self, host: Host) -> bool {

@@ -220,6 +220,7 @@ impl Causes {
             | Step::Repair
             | Step::Check
             | Step::CheckAll
+            | Step::AwaitHealth(_)
             | Step::AwaitCommands
             | Step::Phase(_) => {}
             _ => self.has_interruption = true,

@@ -1,15 +1,13 @@
-//! The configuration of the model cluster, from a file or chosen by a seed.
+//! The configuration of a cluster, from a file or chosen by a seed: the model cluster, or `nodes` with a [`Custom`] CIB.
 
 use crate::{
     agent::{Action, Pace, Role},
+    custom::{Custom, Pairs},
     names::{Host, Resource},
     syntax::{self, fields, keywords, settings},
 };
 use core_cib_model::values::parse_interval;
 use std::time::Duration;
-
-/// Names and values.
-pub(crate) type Pairs = Vec<(&'static str, &'static str)>;
 
 /// What differs between real hosts and simulated ones.
 #[derive(Clone, Copy, Debug)]
@@ -80,12 +78,16 @@ pub(crate) struct Gap {
 
 fields!(Gap { resource, host, code, discovery });
 
-/// Resources, fence devices and options.
+/// Nodes, resources, fence devices and options.
 ///
-/// Resources have the agent `ocf:drill:Mark`. Devices have the agent `fence_drill`. Its parameter `plug`, also called `port`, is an
+/// The model's resources have the agent `ocf:drill:Mark`. Devices have the agent `fence_drill`. Its parameter `plug`, also called `port`, is an
 /// outlet. Its parameter `kind` is `power`, `weak` (cannot turn anything off) or `storage` (cuts a host off from its disks, until `on` unfences it).
 #[derive(Clone, Debug, PartialEq)]
 pub struct Configuration {
+    /// The hosts, unless this is the model cluster.
+    pub(crate) nodes: &'static [Host],
+    /// The CIB of those hosts. All other fields describe the model cluster.
+    pub(crate) custom: Custom,
     pub(crate) resources: Vec<Resource>,
     /// Pairs of a resource and one that it needs on its host.
     pub(crate) dependencies: Vec<(Resource, Resource)>,
@@ -121,6 +123,7 @@ pub struct Configuration {
 }
 
 settings!(Configuration {
+    "nodes" => nodes,
     "resources" => resources,
     "needs" => dependencies,
     "sets" => has_sets,
@@ -146,6 +149,8 @@ settings!(Configuration {
 impl Default for Configuration {
     fn default() -> Configuration {
         Configuration {
+            nodes: &[],
+            custom: Custom::default(),
             resources: Vec::new(),
             dependencies: Vec::new(),
             has_sets: false,
@@ -177,8 +182,26 @@ pub(crate) fn write_set(element: &str, id: &str, pairs: &[(&str, &str)]) -> Stri
 }
 
 impl Configuration {
-    /// Fails if the resources of a file would make an invalid CIB.
+    /// Fails if the settings of a file contradict each other.
     pub(crate) fn check(&self) -> syntax::Result<()> {
+        if self.is_model() && self.custom.elements.is_empty() {
+            return self.check_model();
+        }
+        let bare = Configuration { nodes: self.nodes, custom: self.custom.clone(), ..Configuration::default() };
+        if self.is_model() || *self != bare {
+            return Err("use either `resources` and the model's settings, or `nodes` and then `cib`".to_owned());
+        }
+
+        let count = self.nodes.iter().filter(|host| !host.is_remote()).count();
+        let is_in_order = (1..=count).zip(self.nodes).all(|(number, host)| host.name() == format!("n{number}"));
+        if count < 2 || !is_in_order || self.nodes.len() > count + 1 {
+            return Err("list two or more members from n1 on, and then at most one remote node".to_owned());
+        }
+        Ok(())
+    }
+
+    /// Fails if the model's resources would make an invalid CIB.
+    fn check_model(&self) -> syntax::Result<()> {
         let place = |resource| self.resources.iter().position(|own| *own == resource);
         if place(Resource::Address).map(|index| index + 1) != place(Resource::Database) {
             return Err("`address, database` are a group: list both, in this order".to_owned());
@@ -210,16 +233,37 @@ impl Configuration {
         self.has_late_failures
     }
 
+    /// Returns whether this is the model cluster.
+    #[must_use]
+    pub fn is_model(&self) -> bool {
+        self.nodes.is_empty()
+    }
+
     /// Returns the resources.
     #[must_use]
     pub fn resources(&self) -> &[Resource] {
-        &self.resources
+        if self.is_model() { &self.resources } else { &self.custom.resources }
+    }
+
+    /// Returns the resource with an id.
+    #[must_use]
+    pub fn resource(&self, id: &str) -> Option<Resource> {
+        self.resources().iter().copied().find(|resource| resource.id() == id)
+    }
+
+    /// Returns what the constraint with this id keeps off a host, if it is that of a [`crate::Command::Ban`].
+    pub fn banned_by(&self, id: &str) -> impl Iterator<Item = (Resource, Host)> {
+        let ban = id.strip_prefix("cli-ban-").and_then(|ban| ban.split_once("-on-"));
+        self.resources().iter().filter_map(move |resource| {
+            let (_, host) = ban.filter(|(top, _)| *top == resource.top_id())?;
+            Some((*resource, Host::named(host)?))
+        })
     }
 
     /// Returns the members, and then the remote nodes and guests.
     #[must_use]
     pub fn hosts(&self) -> &'static [Host] {
-        &Host::ALL[..Host::MEMBERS.len() + self.remotes.len()]
+        if self.is_model() { &Host::ALL[..Host::MEMBERS.len() + self.remotes.len()] } else { self.nodes }
     }
 
     /// Returns the remote nodes and guests.
@@ -267,8 +311,7 @@ impl Configuration {
     /// Returns the value of an option that is a time, or `None` if it is not set.
     #[must_use]
     pub fn time_option(&self, name: &str) -> Option<Duration> {
-        let (_, value) = self.options.iter().find(|(known, _)| *known == name)?;
-        Some(Duration::from_millis(parse_interval(value)?.into())).filter(|time| !time.is_zero())
+        Some(Duration::from_millis(parse_interval(self.option(name)?)?.into())).filter(|time| !time.is_zero())
     }
 
     /// Returns each resource that another one needs on its host, with the role that it must have, and that other resource.
@@ -290,14 +333,17 @@ impl Configuration {
         self.locations.iter().any(|at| (at.id, at.host) == (resource.top_id(), host)) && !self.bans(resource, host)
     }
 
-    /// Returns on how many hosts a clone runs in a healthy cluster.
-    pub(crate) fn instance_count(&self, resource: Resource) -> usize {
-        let allowed = self.hosts().iter().filter(|host| !self.bans(resource, **host)).count();
+    /// Returns on how many of these hosts a clone runs in a healthy cluster.
+    pub(crate) fn instance_count(&self, resource: Resource, hosts: &[Host]) -> usize {
+        let allowed = hosts.iter().filter(|host| !self.bans(resource, **host)).count();
         self.clone_max(resource).map_or(allowed, |max| max.min(allowed))
     }
 
     /// Returns the limit for the instances of a clone that has one. They can move like primitives.
     pub(crate) fn clone_max(&self, resource: Resource) -> Option<usize> {
+        if let Resource::Custom(definition) = resource {
+            return definition.clone_max;
+        }
         let (_, max) =
             self.clone_options.iter().find(|(name, _)| resource == Resource::Each && *name == "clone-max")?;
         max.parse().ok()
@@ -311,9 +357,13 @@ impl Configuration {
     /// Returns whether an option of the cluster or a default of resources has this value.
     #[must_use]
     pub fn has_option(&self, name: &str, value: &str) -> bool {
+        self.option(name) == Some(value)
+    }
+
+    fn option(&self, name: &str) -> Option<&'static str> {
         let pacemaker_default = [("resource-stickiness", "0")];
-        let mut pairs = self.options.iter().chain(&self.resource_defaults).chain(&pacemaker_default);
-        pairs.find(|(own, _)| *own == name) == Some(&(name, value))
+        let own = self.options.iter().chain(&self.resource_defaults).chain(&self.custom.options);
+        own.chain(&pacemaker_default).find(|(own, _)| *own == name).map(|(_, value)| *value)
     }
 
     /// Returns whether the cluster may try to connect to a lost remote node for ever.
@@ -336,6 +386,13 @@ impl Configuration {
     /// Returns the CIB with which each member starts.
     #[must_use]
     pub fn cib(&self, site: Site<'_>) -> String {
+        if !self.is_model() {
+            return format!(
+                "<cib crm_feature_set='3.16.1' validate-with='pacemaker-3.9' admin_epoch='0' epoch='1' num_updates='0'>{}<status/></cib>",
+                self.custom.write()
+            );
+        }
+
         // tests share the processors, and their load must not slow the cluster down
         let mut options = [&[("load-threshold", "0%")], &self.options[..]].concat();
         if site.has_reference_tools && !self.remotes.is_empty() {

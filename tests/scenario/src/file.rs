@@ -7,8 +7,8 @@ use crate::{
     names::{Host, Resource},
     step::Step,
     syntax::{Result, Syntax, Text, Words, keywords, settings},
+    variety::Venue,
 };
-use core_xml::{Document, Limits};
 use std::{
     fmt, fs,
     path::{Path, PathBuf},
@@ -54,14 +54,8 @@ pub struct Scenario {
     pub name: String,
     /// Decides the simulator's delays.
     pub seed: u64,
-    /// The model cluster, which the simulator and the [`crate::Judge`] know. It has no resources if there are `nodes`.
+    /// The cluster.
     pub configuration: Configuration,
-    /// Whether the steps are the faults of a storm, which only the simulator plays. It waits for the cluster before them, and repairs it after.
-    pub is_storm: bool,
-    /// The nodes of any other cluster.
-    pub(crate) nodes: Vec<Host>,
-    /// Its configuration: XML elements, each after the name of its section.
-    pub(crate) cib: Vec<(&'static str, Text)>,
     /// What real hosts have.
     pub features: Vec<Feature>,
     /// The clusters on which a stored scenario runs; see [`Scenario::lineups`].
@@ -76,14 +70,12 @@ pub struct Scenario {
     pub steps: Vec<(Duration, Step)>,
     /// `FILE:LINE` of each step. Empty if the scenario was generated.
     pub places: Vec<String>,
-    /// The first line that the simulator can't carry out, as an error message.
-    pub unsimulated: Option<String>,
+    /// The first line that each venue can't carry out, as an error message.
+    pub(crate) refusals: Vec<(Venue, String)>,
 }
 
 settings!(Scenario {
     "seed" => seed,
-    "storm" => is_storm,
-    "nodes" => nodes,
     "with" => features,
     "lineups" => lineups,
     "functions" => functions,
@@ -153,7 +145,7 @@ impl Scenario {
         let mut scenario = Scenario { name: path.display().to_string(), ..Scenario::default() };
         let mut mentions = Vec::new();
         for Line { place, text } in split_lines(path, text, 0)? {
-            let mut words = Words::new(text.leak());
+            let mut words = scenario.configuration.custom.words(text.leak());
             scenario.read_line(&mut words, &place).map_err(|reason| format!("{place}: {reason}"))?;
             if scenario.open_loops() < 0 {
                 return Err(format!("{place}: `end` needs a `for-each` or `while` before it"));
@@ -169,8 +161,7 @@ impl Scenario {
             return Err(format!("{}: a scenario needs a line `resources` or `nodes`, and steps", path.display()));
         }
         let mut known: Vec<&str> = scenario.hosts().iter().copied().map(Host::name).collect();
-        let resources = if scenario.is_storm { &Resource::ALL } else { scenario.configuration.resources() };
-        known.extend(resources.iter().copied().map(Resource::id));
+        known.extend(scenario.configuration.resources().iter().copied().map(Resource::id));
         match mentions.iter().find(|(_, name)| !known.contains(name)) {
             Some((place, name)) => Err(format!("{place}: this cluster has no `{name}`, only {}", known.join(" "))),
             None => Ok(scenario),
@@ -183,18 +174,13 @@ impl Scenario {
 
     fn read_line(&mut self, words: &mut Words, place: &str) -> Result<()> {
         let mut keyword = words.peek();
-        let is_simulated = if Configuration::SETTINGS.contains(&keyword) {
+        if Configuration::SETTINGS.contains(&keyword) {
             self.configuration.read_setting(words)?;
-            true
         } else if Scenario::SETTINGS.contains(&keyword) {
             self.read_setting(words)?;
-            keyword != "with" && (keyword != "nodes" || self.is_storm)
         } else if words.skip("cib") {
-            let (section, Text(xml)) = Syntax::read(words)?;
-            Document::parse(&format!("<{section}>{xml}</{section}>"), Limits::default())
-                .map_err(|error| format!("the XML is invalid: {error}"))?;
-            self.cib.push((section, Text(xml)));
-            self.is_storm
+            let (section, element) = Syntax::read(words)?;
+            self.configuration.custom.add(section, element)?;
         } else {
             let pause = if words.skip("after") { Duration::read(words)? } else { Duration::ZERO };
             keyword = words.peek();
@@ -202,49 +188,71 @@ impl Scenario {
             step.check(self.is_model())?;
             self.steps.push((pause, step));
             self.places.push(place.to_owned());
-            step.is_simulated()
-        };
-
-        if !is_simulated {
-            self.unsimulated.get_or_insert_with(|| {
-                format!(
-                    "{place}: the simulator lacks `{keyword}`; run this file on real daemons: make chaos ONLY=FILE.scenario"
-                )
-            });
+            if let Some(venue) = step.impossible_in(self.is_model()) {
+                self.refuse(venue, place, &format!("the step `{keyword}`"));
+            }
         }
+
+        if let Some(what) = self.find_unsimulated_part() {
+            self.refuse(Venue::Simulator, place, what);
+        }
+        let model = &self.configuration;
+        if model.has_guest() || model.remotes.len() > 1 || model.resources().contains(&Resource::Unit) {
+            self.refuse(Venue::Hosts, place, "the model's guests, further remote nodes and unit");
+        }
+
         match words.peek() {
-            "" => self.check_cluster(),
+            "" => self.configuration.check(),
             extra => Err(format!("`{keyword}` is complete before `{extra}`: remove the rest of the line")),
         }
     }
 
-    /// Fails if the settings so far contradict each other.
-    fn check_cluster(&self) -> Result<()> {
-        if self.is_model() && self.cib.is_empty() {
-            return self.configuration.check();
+    /// Names a part of the cluster that only real hosts can have.
+    fn find_unsimulated_part(&self) -> Option<&'static str> {
+        if !self.features.is_empty() {
+            Some("the features of `with`")
+        } else if self.configuration.nodes.iter().any(|host| host.is_remote()) {
+            Some("remote nodes outside the model cluster")
+        } else if self.configuration.custom.has_unknown_resources {
+            Some("resources other than OCF primitives, groups and anonymous clones")
+        } else {
+            None
         }
-        if self.is_model() || self.configuration != Configuration::default() {
-            return Err("use either `resources` and the model's settings, or `nodes` and then `cib`".to_owned());
-        }
+    }
 
-        let count = self.members().len();
-        let is_in_order = (1..=count).zip(&self.nodes).all(|(number, host)| host.name() == format!("n{number}"));
-        if count < 2 || !is_in_order || self.nodes.len() > count + 1 {
-            return Err("list two or more members from n1 on, and then at most one remote node".to_owned());
+    /// Records that a venue lacks `what` a line needs, unless it has refused an earlier one.
+    fn refuse(&mut self, venue: Venue, place: &str, what: &str) {
+        if self.check_venue(venue).is_ok() {
+            let (lack, advice) = match venue {
+                Venue::Simulator => ("the simulator lacks", "on real daemons: make chaos ONLY="),
+                Venue::Hosts => ("real clusters lack", "in the simulator: cargo run -p pacemaker-sim -- file "),
+            };
+            self.refusals.push((venue, format!("{place}: {lack} {what}; run this file {advice}{}", self.name)));
         }
-        Ok(())
+    }
+
+    /// Fails with the first line that a venue can't carry out.
+    pub fn check_venue(&self, venue: Venue) -> Result<()> {
+        self.refusals.iter().find(|(own, _)| *own == venue).map_or(Ok(()), |(_, reason)| Err(reason.clone()))
+    }
+
+    /// Returns whether it has `nodes` and no step that needs the judge. Real hosts then start with an empty CIB, and stay off
+    /// when they are fenced. Only the file's expectations, or a comparison with upstream, say what must happen.
+    #[must_use]
+    pub fn is_script(&self) -> bool {
+        !self.is_model() && !self.steps.iter().any(|(_, step)| step.needs_judge())
     }
 
     /// Returns whether it has the model cluster.
     #[must_use]
     pub fn is_model(&self) -> bool {
-        self.nodes.is_empty()
+        self.configuration.is_model()
     }
 
     /// Returns the members, and then the remote nodes.
     #[must_use]
     pub fn hosts(&self) -> &[Host] {
-        if self.is_model() { self.configuration.hosts() } else { &self.nodes }
+        self.configuration.hosts()
     }
 
     /// Returns the hosts without the remote nodes.
@@ -261,15 +269,7 @@ impl Scenario {
     /// Returns the `configuration` element that the `cib` lines make.
     #[must_use]
     pub fn own_configuration(&self) -> String {
-        let mut sections: Vec<(&str, String)> = Vec::new();
-        for (name, Text(element)) in &self.cib {
-            match sections.iter_mut().find(|(known, _)| known == name) {
-                Some((_, content)) => content.push_str(element),
-                None => sections.push((name, (*element).to_owned())),
-            }
-        }
-        let sections: Vec<_> = sections.iter().map(|(name, content)| format!("<{name}>{content}</{name}>")).collect();
-        format!("<configuration>{}</configuration>", sections.concat())
+        self.configuration.custom.write()
     }
 }
 
@@ -277,7 +277,7 @@ impl fmt::Display for Scenario {
     fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.write_settings(to)?;
         self.configuration.write_settings(to)?;
-        self.cib.iter().try_for_each(|element| writeln!(to, "cib {}", element.write()))?;
+        self.configuration.custom.elements.iter().try_for_each(|element| writeln!(to, "cib {}", element.write()))?;
 
         writeln!(to)?;
         for (pause, step) in &self.steps {
@@ -293,7 +293,6 @@ impl fmt::Display for Scenario {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Venue;
 
     fn parse(text: &str) -> Result<Scenario> {
         Scenario::parse(Path::new("bug"), text)
@@ -301,13 +300,16 @@ mod tests {
 
     #[test]
     fn a_generated_scenario_is_read_back_from_its_text() {
-        for scenario in
-            (0..300).flat_map(|seed| [Scenario::new(seed, Venue::Simulator), Scenario::with_one_fault(seed)])
-        {
-            assert_eq!(
-                Scenario { name: String::new(), places: Vec::new(), ..parse(&scenario.to_string()).unwrap() },
-                scenario
-            );
+        for seed in 0..300 {
+            for scenario in
+                [Scenario::new(seed, Venue::Simulator), Scenario::with_one_fault(seed), Scenario::storm(seed)]
+            {
+                let read = parse(&scenario.to_string()).unwrap();
+                assert_eq!(
+                    Scenario { name: String::new(), places: Vec::new(), refusals: Vec::new(), ..read },
+                    scenario
+                );
+            }
         }
     }
 
@@ -325,7 +327,8 @@ mod tests {
             ("resources database", "bug:1: `address, database`"),
             ("resources spare\nnodes n1 n2", "bug:2: use either"),
             ("nodes n1 n3", "bug:1: list two"),
-            ("nodes n1 n2\ncheck", "bug:2: this step needs the model"),
+            ("nodes n1 n2\nremove n2", "bug:2: this step needs the model"),
+            ("nodes n1 n2\ncrash spare", "bug:2: this cluster has no `spare`"),
             ("nodes n1 n2\ncib resources <group>", "bug:2: the XML"),
             ("nodes n1 n2\nexpect-none n3 fenced", "bug:2: this cluster has no `n3`"),
             ("nodes n1 n2\nexpect-none * fence", "bug:2: `fence` is invalid"),
@@ -347,8 +350,26 @@ mod tests {
     }
 
     #[test]
-    fn the_first_step_that_the_simulator_lacks_is_named() {
-        let scenario = parse("resources spare\ncheck\nafter 1s run true\nsettle").unwrap();
-        assert!(scenario.unsimulated.unwrap().starts_with("bug:3: the simulator lacks `run`"));
+    fn a_venue_names_the_first_line_that_it_lacks() {
+        for (text, venue, error) in [
+            (
+                "resources spare\ncheck\nafter 1s run true\nsettle",
+                Venue::Simulator,
+                "bug:3: the simulator lacks the step `run`",
+            ),
+            (
+                "nodes n1 n2\ncib resources <bundle id='b'/>\ncheck",
+                Venue::Simulator,
+                "bug:2: the simulator lacks resources",
+            ),
+            ("nodes n1 n2\nnodes far\ncheck", Venue::Simulator, "bug:2: the simulator lacks remote nodes"),
+            ("nodes n1 n2\ncheck\nbad-network", Venue::Hosts, "bug:3: real clusters lack the step `bad-network`"),
+            ("resources machine\nremote guest\ncheck", Venue::Hosts, "bug:2: real clusters lack the model's guests"),
+        ] {
+            let scenario = parse(text).unwrap();
+            let found = scenario.check_venue(venue).unwrap_err();
+            assert!(found.starts_with(error), "{found}");
+            assert_eq!(scenario.refusals.len(), 1, "{text}");
+        }
     }
 }

@@ -1,4 +1,7 @@
-//! Judges a cluster by what agents and the power switch see.
+//! Judges a real or simulated cluster by what agents and the power switch see.
+//!
+//! It knows what each step allows in the model cluster. In any other, it does not know the constraints: there, the first
+//! fault or command allows all later stops and fencings, and the rules about orderings, repetitions and monitors do not apply.
 
 use crate::{
     activity::{Activity, Place},
@@ -6,7 +9,7 @@ use crate::{
     causes::Causes,
     configuration::{Configuration, Devices},
     names::{Daemon, Host, Resource},
-    rule::{Rule, Verdict},
+    rule::{Flaw, Rule, Verdict},
     runs::Runs,
     step::{Command, Step},
 };
@@ -43,7 +46,11 @@ pub struct Judge {
     configuration: Configuration,
     causes: Causes,
     activity: Activity,
-    /// `None` until the first calm: resources are balanced while the nodes join.
+    /// Whether the cluster has ever been calm or healthy. Until then, resources are balanced while the nodes join.
+    has_formed: bool,
+    /// Whether any step so far can be a cause to stop a resource or to fence a host.
+    is_disturbed: bool,
+    /// `None` until the model cluster has formed.
     runs: Option<Runs>,
     /// Resources whose last stop has failed, on hosts that were not fenced since.
     unstopped: BTreeSet<Place>,
@@ -63,6 +70,16 @@ pub struct Judge {
     rechecks: u8,
 }
 
+/// Returns whether a step can be a cause to stop a resource or to fence a host.
+fn is_disturbance(step: Step, has_upstream: bool) -> bool {
+    use Step::*;
+    match step {
+        Kill(host, daemon) => daemon == Daemon::Corosync || host.is_remote() || has_upstream,
+        Start(_) | BusyUsers | Recover | Repair | AwaitCommands | Check | CheckAll | AwaitHealth(_) | Phase(_) => false,
+        _ => true,
+    }
+}
+
 impl Judge {
     /// Creates the judge of a cluster whose hosts have just booted.
     #[must_use]
@@ -71,6 +88,8 @@ impl Judge {
             configuration: configuration.clone(),
             causes: Causes::at_start(),
             activity: Activity::default(),
+            has_formed: false,
+            is_disturbed: false,
             runs: None,
             unstopped: BTreeSet::new(),
             monitored: BTreeSet::new(),
@@ -112,6 +131,13 @@ impl Judge {
 
     /// Records a step before it is carried out.
     pub fn record_step(&mut self, step: Step) {
+        if let Step::Lose(resource) = step
+            && let Some(host) = self.hosts_with(resource, Role::Started).first()
+        {
+            return self.record_step(Step::PowerOff(*host));
+        }
+
+        self.is_disturbed |= is_disturbance(step, self.causes.has_upstream());
         self.causes.record_step(step, &self.configuration);
         let was_pushing = std::mem::replace(&mut self.is_pushing, matches!(step, Step::Run(_, Command::Push(..))));
         match step {
@@ -137,6 +163,7 @@ impl Judge {
             | Step::BringUp(_)
             | Step::Heal
             | Step::Remove(_)
+            | Step::Recover
             | Step::Repair => self.allow_all_runs(),
             _ => {}
         }
@@ -228,7 +255,10 @@ impl Judge {
     pub fn record_failed_action(&mut self, host: Host, resource: Resource, action: Action) {
         self.causes.record_failed_action(host, resource, action);
         self.allow_runs(resource);
-        self.unstopped.extend((action == Action::Stop).then_some((resource, host)));
+        // Another cluster may have `on-fail=block`.
+        if action == Action::Stop && self.configuration.is_model() {
+            self.unstopped.insert((resource, host));
+        }
     }
 
     /// Returns whether a resource has ever crashed, or one of its actions has failed.
@@ -302,10 +332,15 @@ impl Judge {
         let (before, id) = (self.activity.role((resource, host)), resource.id());
         self.activity.set_role((resource, host), role);
         self.record_presence((resource, host));
-        if role < before && !self.causes.may_stop(resource, host, &self.configuration) {
+        if role < before && !self.has_cause(|causes| causes.may_stop(resource, host, &self.configuration)) {
             return Err((Rule::Stops, format!("{id} went from {before:?} to {role:?} on {host:?} without a cause")));
         }
         self.activity.check_once()
+    }
+
+    /// Returns whether there is a cause for a stop or a fencing. `in_model` decides that for the model cluster.
+    fn has_cause(&self, in_model: impl FnOnce(&Causes) -> bool) -> bool {
+        if self.configuration.is_model() { in_model(&self.causes) } else { self.is_disturbed || !self.has_formed }
     }
 
     /// Returns the role of a resource on a host.
@@ -317,7 +352,12 @@ impl Judge {
     /// Returns the hosts on which a resource has at least this role.
     #[must_use]
     pub fn hosts_with(&self, resource: Resource, role: Role) -> Vec<Host> {
-        Host::ALL.into_iter().filter(|host| self.activity.role((resource, *host)) >= role).collect()
+        self.configuration
+            .hosts()
+            .iter()
+            .copied()
+            .filter(|host| self.activity.role((resource, *host)) >= role)
+            .collect()
     }
 
     /// Records a recurring monitor. It counts only if its interval is that of the resource's role.
@@ -376,13 +416,18 @@ impl Judge {
         self.activity.check_once()
     }
 
-    /// Checks that a fence agent may turn an outlet off, and returns its host.
+    /// Checks that a fence agent may turn an outlet off, and returns its host. Only the model's outlets are known, so in
+    /// other clusters the `target` counts unless the outlet is a node's name.
     ///
     /// # Errors
     /// [`Rule::Fencing`]
-    pub fn check_outlet(&mut self, outlet: &str) -> Result<Host, (Rule, String)> {
-        let host =
-            Host::at_outlet(outlet).ok_or((Rule::Fencing, format!("a fence agent got the outlet `{outlet}`")))?;
+    pub fn check_outlet(&mut self, outlet: &str, target: &str) -> Result<Host, Flaw> {
+        let host = if self.configuration.is_model() {
+            Host::at_outlet(outlet)
+        } else {
+            Host::named(outlet).or(Host::named(target))
+        };
+        let host = host.ok_or((Rule::Fencing, format!("a fence agent got the outlet `{outlet}` for `{target}`")))?;
         self.check_loss(host, "was fenced").map(|()| host)
     }
 
@@ -391,7 +436,7 @@ impl Judge {
     /// # Errors
     /// [`Rule::Fencing`]
     pub fn check_loss(&mut self, host: Host, how: &str) -> Verdict {
-        if !self.causes.may_fence(host, &self.configuration) {
+        if !self.has_cause(|causes| causes.may_fence(host, &self.configuration)) {
             return Err((Rule::Fencing, format!("{host:?} {how} without a cause")));
         }
         self.causes.record_loss(host);
@@ -470,12 +515,7 @@ impl Judge {
     /// The first flaw, which may still be repaired.
     pub fn check_calm(&mut self, snapshot: &Snapshot, is_complete: bool) -> Verdict {
         let Snapshot { online, roles, bans, actions, .. } = snapshot;
-        let hosts = self.configuration.hosts().iter().copied();
-        // a failed connection to the remote node waits for a cleanup
-        let is_optional = |host: Host| host.is_remote() && !is_complete && !online.contains(&host);
-        if hosts.clone().any(|host| online.contains(&host) == self.off.contains(&host) && !is_optional(host)) {
-            return Err((Rule::Calm, format!("{online:?} are online, and {:?} have no power", self.off)));
-        }
+        self.check_online(online, is_complete)?;
         self.unstopped.retain(|(resource, host)| !self.causes.may_lose_result(*resource, *host));
         if let Some((resource, host)) = self.unstopped.first() {
             return Err((Rule::Fencing, format!("{} did not stop on {host:?}, which was not fenced", resource.id())));
@@ -486,42 +526,73 @@ impl Judge {
         if self.has_work_left(actions) {
             return Err((Rule::Calm, format!("the scheduler still wants {}", actions.join(", "))));
         }
+        self.check_truth(snapshot)?;
+        self.activity.check_together(&self.configuration, bans)?;
+        // A remote node is in maintenance with the host of its connection.
+        let is_maintained =
+            |host: Host| self.maintained.contains(&host) || (host.is_remote() && !self.maintained.is_empty());
+        let has_monitors = self.configuration.is_model() && self.configuration.on_fail.is_some();
+        let lacks_monitor = |place: &&Place| has_monitors && !self.monitored.contains(place);
+        if let Some((resource, host)) = roles.keys().filter(|(_, host)| !is_maintained(*host)).find(lacks_monitor) {
+            return Err((Rule::Monitors, format!("{} is not monitored on {host:?}", resource.id())));
+        }
+        if is_complete {
+            self.check_all_run(self.configuration.hosts())?;
+        }
+
+        self.has_formed = true;
+        self.runs = self.configuration.is_model().then(Runs::default);
+        self.rechecks = 0;
+        self.causes.reset(self.configuration.hosts().iter().copied().filter(|host| !online.contains(host)));
+        roles.keys().for_each(|place| self.record_presence(*place));
+        Ok(())
+    }
+
+    /// Checks that a cluster whose DC is idle is healthy: the hosts with power are online, everything runs on them, and the CIB
+    /// says so. Unlike [`Judge::check_calm`], this needs no plan and no [`WATCH`], and earlier steps remain causes.
+    ///
+    /// # Errors
+    /// The first flaw, which may still be repaired.
+    pub fn check_health(&self, snapshot: &Snapshot) -> Verdict {
+        self.check_online(&snapshot.online, true)?;
+        self.check_all_run(&Vec::from_iter(snapshot.online.iter().copied()))?;
+        self.check_truth(snapshot)
+    }
+
+    /// Records that [`Step::AwaitHealth`] has ended well.
+    pub fn record_health(&mut self) {
+        self.has_formed = true;
+    }
+
+    /// Checks that exactly the hosts with power are online.
+    fn check_online(&self, online: &BTreeSet<Host>, is_complete: bool) -> Verdict {
+        // a failed connection to the remote node waits for a cleanup
+        let is_optional = |host: &Host| host.is_remote() && !is_complete && !online.contains(host);
+        let is_wrong = |host: &Host| online.contains(host) == self.off.contains(host) && !is_optional(host);
+        if self.configuration.hosts().iter().any(is_wrong) {
+            return Err((Rule::Calm, format!("{online:?} are online, and {:?} have no power", self.off)));
+        }
+        Ok(())
+    }
+
+    /// Checks [`Rule::Truth`].
+    fn check_truth(&self, Snapshot { online, roles, .. }: &Snapshot) -> Verdict {
         // nobody can ask an offline host what it still runs without its disks
         let is_visible = |((_, host), _): &(&Place, &Role)| online.contains(host) || !self.activity.is_cut_off(*host);
         if !roles.iter().eq(self.activity.roles().iter().filter(is_visible)) {
             return Err((Rule::Truth, format!("the CIB has {roles:?}, not {:?}", self.activity.roles())));
         }
-        self.activity.check_together(&self.configuration, bans)?;
-        // A remote node is in maintenance with the host of its connection.
-        let is_maintained =
-            |host: Host| self.maintained.contains(&host) || (host.is_remote() && !self.maintained.is_empty());
-        let lacks_monitor = |place: &&Place| self.configuration.on_fail.is_some() && !self.monitored.contains(place);
-        if let Some((resource, host)) = roles.keys().filter(|(_, host)| !is_maintained(*host)).find(lacks_monitor) {
-            return Err((Rule::Monitors, format!("{} is not monitored on {host:?}", resource.id())));
-        }
-        if is_complete {
-            self.check_all_run()?;
-        }
-        self.runs = Some(Runs::default());
-        self.rechecks = 0;
-        self.causes.reset(hosts.filter(|host| !online.contains(host)));
-        roles.keys().for_each(|place| self.record_presence(*place));
         Ok(())
     }
 
-    /// Checks that each resource runs wherever it may, and that the promotable one is promoted.
-    fn check_all_run(&self) -> Verdict {
-        for resource in self.configuration.resources() {
-            let allowed = self.configuration.instance_count(*resource);
-            let wanted: &[(Role, usize)] = match resource {
-                Resource::Each => &[(Role::Started, allowed)],
-                Resource::Store => &[(Role::Started, allowed), (Role::Promoted, 1)],
-                _ => &[(Role::Started, 1)],
-            };
-            for (role, count) in wanted {
-                let hosts = self.hosts_with(*resource, *role);
-                if hosts.len() != *count {
-                    return Err((Rule::Running, format!("{} is {role:?} on {hosts:?} only", resource.id())));
+    /// Checks that each resource runs, a clone wherever it may among `hosts`, and that the promotable ones are promoted.
+    fn check_all_run(&self, hosts: &[Host]) -> Verdict {
+        for &resource in self.configuration.resources() {
+            let instances = if resource.is_cloned() { self.configuration.instance_count(resource, hosts) } else { 1 };
+            for (role, count) in [(Role::Started, instances), (Role::Promoted, usize::from(resource.is_promotable()))] {
+                let found = self.hosts_with(resource, role);
+                if found.len() != count {
+                    return Err((Rule::Running, format!("{resource:?} is {role:?} on {found:?} only")));
                 }
             }
         }

@@ -2,6 +2,7 @@
 
 use crate::{
     agent::Action,
+    definition::Definition,
     syntax::{self, Syntax, Words, keywords},
 };
 use std::fmt;
@@ -74,8 +75,8 @@ impl fmt::Debug for Host {
     }
 }
 
-/// A primitive resource.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// A primitive resource. All but the last are those of the model cluster.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Resource {
     /// The first member of the group `service`.
     Address,
@@ -101,10 +102,12 @@ pub enum Resource {
     SecondMachine,
     /// The same for the third.
     ThirdMachine,
+    /// A primitive in a `cib` line.
+    Custom(&'static Definition),
 }
 
 impl Resource {
-    /// All resources.
+    /// All resources of the model cluster.
     pub const ALL: [Resource; 12] = [
         Resource::Address,
         Resource::Database,
@@ -127,10 +130,21 @@ impl Resource {
     /// Returns its id.
     #[must_use]
     pub fn id(self) -> &'static str {
-        [
-            "address", "database", "alone", "spare", "each", "store", "machine", "unit", "shard:0", "shard:1", "vm2",
-            "vm3",
-        ][self as usize]
+        match self {
+            Resource::Address => "address",
+            Resource::Database => "database",
+            Resource::Alone => "alone",
+            Resource::Spare => "spare",
+            Resource::Each => "each",
+            Resource::Store => "store",
+            Resource::Machine => "machine",
+            Resource::Unit => "unit",
+            Resource::FirstShard => "shard:0",
+            Resource::SecondShard => "shard:1",
+            Resource::SecondMachine => "vm2",
+            Resource::ThirdMachine => "vm3",
+            Resource::Custom(definition) => definition.id,
+        }
     }
 
     /// Returns the id of its element in the configuration.
@@ -144,35 +158,38 @@ impl Resource {
         Resource::ALL.into_iter().filter(move |other| other.primitive_id() == self.primitive_id())
     }
 
-    /// Returns the resource with an id.
-    #[must_use]
-    pub fn named(id: &str) -> Option<Resource> {
-        Resource::ALL.into_iter().find(|resource| resource.id() == id)
-    }
-
     /// Returns the id of its group or clone, or else its own. Commands name this one, except for changes of parameters.
     #[must_use]
     pub fn top_id(self) -> &'static str {
-        [
-            "service",
-            "service",
-            "alone",
-            "spare",
-            "everywhere",
-            "stores",
-            "machine",
-            "unit",
-            "shards",
-            "shards",
-            "vm2",
-            "vm3",
-        ][self as usize]
+        match self {
+            Resource::Address | Resource::Database => "service",
+            Resource::Each => "everywhere",
+            Resource::Store => "stores",
+            Resource::FirstShard | Resource::SecondShard => "shards",
+            Resource::Custom(definition) => definition.top_id,
+            _ => self.id(),
+        }
+    }
+
+    /// Returns the name of the element that has [`Resource::top_id`].
+    #[must_use]
+    pub fn top_element(self) -> &'static str {
+        match self {
+            Resource::Address | Resource::Database => "group",
+            Resource::Each | Resource::Store | Resource::FirstShard | Resource::SecondShard => "clone",
+            Resource::Custom(definition) => definition.top_element,
+            _ => "primitive",
+        }
     }
 
     /// Returns the XML attributes that name its agent.
     #[must_use]
     pub fn agent(self) -> &'static str {
-        if self == Resource::Unit { "class='systemd' type='unit'" } else { "class='ocf' provider='drill' type='Mark'" }
+        match self {
+            Resource::Unit => "class='systemd' type='unit'",
+            Resource::Custom(definition) => definition.agent,
+            _ => "class='ocf' provider='drill' type='Mark'",
+        }
     }
 
     /// Returns whether the cluster ever calls this action for it.
@@ -180,7 +197,7 @@ impl Resource {
     pub fn has(self, action: Action) -> bool {
         match action {
             Action::Start | Action::Stop | Action::Monitor => true,
-            Action::Promote | Action::Demote => self == Resource::Store,
+            Action::Promote | Action::Demote => self.is_promotable(),
             Action::MigrateTo | Action::MigrateFrom => Resource::MACHINES.contains(&self),
             Action::Reload => self != Resource::Unit,
         }
@@ -189,14 +206,29 @@ impl Resource {
     /// Returns whether it may run on several hosts.
     #[must_use]
     pub fn is_cloned(self) -> bool {
-        matches!(self, Resource::Each | Resource::Store)
+        self.top_element() == "clone" && !Resource::SHARDS.contains(&self)
+    }
+
+    /// Returns whether it is the child of a promotable clone.
+    #[must_use]
+    pub fn is_promotable(self) -> bool {
+        matches!(self, Resource::Store | Resource::Custom(Definition { is_promotable: true, .. }))
+    }
+}
+
+impl fmt::Debug for Resource {
+    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
+        to.write_str(self.id())
     }
 }
 
 impl Syntax for Resource {
     fn read(words: &mut Words) -> syntax::Result<Self> {
         words.names.push(words.peek());
-        Ok(Resource::ALL[words.choose(&Resource::ALL.map(Resource::id))?])
+        let custom: Vec<Resource> = words.definitions.iter().copied().map(Resource::Custom).collect();
+        let known = if custom.is_empty() { &Resource::ALL[..] } else { &custom };
+        let ids: Vec<&str> = known.iter().copied().map(Resource::id).collect();
+        Ok(known[words.choose(&ids)?])
     }
 
     fn write(&self) -> String {

@@ -18,7 +18,7 @@ const TIMINGS: u64 = 3;
 fn ending_of(step: Step) -> Option<(Step, Step)> {
     let undo = |command| Some((Step::Run(Host(0), command), Step::CheckAll));
     match step {
-        Step::Split(_) => Some((Step::Heal, Step::Repair)),
+        Step::Split(_) | Step::CutPath(_) | Step::BadNetwork => Some((Step::Heal, Step::Repair)),
         Step::Freeze(host, Daemon::Corosync) => Some((Step::Thaw(host), Step::Repair)),
         Step::BreakSwitch(true) => Some((Step::BreakSwitch(false), Step::Repair)),
         Step::Run(_, Command::Maintenance(true)) => {
@@ -47,6 +47,7 @@ fn is_fair(steps: &[(Duration, Step)]) -> bool {
             Step::Repair => (&[Step::Repair], 1),
             Step::Check => (&[Step::Repair, Step::Check], 1),
             Step::CheckAll => (&[Step::Repair, Step::Check, Step::CheckAll], 0),
+            Step::AwaitHealth(_) => (&[Step::Repair, Step::Check, Step::CheckAll], 1),
             _ => (&[], usize::MAX),
         };
         if open.iter().any(|(_, due)| dues.contains(due)) || off.len() > off_max {
@@ -57,6 +58,10 @@ fn is_fair(steps: &[(Duration, Step)]) -> bool {
             Step::Add(host, _) | Step::Run(_, Command::Confirm(host)) if !off.contains(&host) => return false,
             Step::PowerOff(host) | Step::Remove(host) if !off.contains(&host) => off.push(host),
             Step::Boot(host) | Step::Add(host, _) => off.retain(|other| *other != host),
+            Step::Recover => {
+                open.clear();
+                off.clear();
+            }
             _ => {}
         }
         open.retain(|(ending, _)| *ending != step);
@@ -75,7 +80,7 @@ struct Shrinker<F> {
 impl<F: FnMut(&Scenario) -> bool> Shrinker<F> {
     /// Keeps a candidate if it fails, and returns whether it does.
     fn try_candidate(&mut self, mut candidate: Scenario) -> bool {
-        let is_valid = candidate.is_storm || is_fair(&candidate.steps);
+        let is_valid = is_fair(&candidate.steps);
         for _ in (0..TIMINGS).filter(|_| is_valid) {
             self.runs += 1;
             if self.runs <= RUNS_MAX && (self.fails)(&candidate) {
@@ -99,7 +104,7 @@ impl<F: FnMut(&Scenario) -> bool> Shrinker<F> {
 
     fn drop_steps(&mut self) {
         // The first step waits for the cluster.
-        let first = usize::from(!self.best.is_storm);
+        let first = 1;
         let mut length = self.best.steps.len().next_power_of_two();
         while length > 1 {
             length /= 2;

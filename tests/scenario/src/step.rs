@@ -2,9 +2,11 @@
 
 use crate::{
     agent::{Action, Misbehaviour},
+    configuration::Configuration,
     names::{Daemon, Host, Resource},
     pattern::Pattern,
-    syntax::{self, Syntax, Text, Words, keywords},
+    syntax::{self, Syntax, Text, keywords},
+    variety::Venue,
 };
 use std::{fmt, time::Duration};
 
@@ -114,7 +116,7 @@ impl Section {
 
 /// A step. The next one does not wait for its end, unless that is stated.
 ///
-/// In the model cluster, a host that was fenced or has reset itself boots after some seconds and starts its daemons.
+/// Unless the scenario [is a script](crate::Scenario::is_script), a host that was fenced or has reset itself boots after some seconds and starts its daemons.
 /// `pacemakerd` and `pacemaker-remoted` start again a second after they were killed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
@@ -140,6 +142,8 @@ pub enum Step {
     Reboot(Host, Duration),
     /// Cuts a host's power. It stays off until [`Step::Boot`] or [`Step::Add`], whatever fence devices do.
     PowerOff(Host),
+    /// Does the same to the first host where a resource runs.
+    Lose(Resource),
     /// Boots a host that [`Step::PowerOff`] has turned off, and starts its daemons.
     Boot(Host),
     /// Cuts a host off from all others. All still reach the power switch.
@@ -156,6 +160,11 @@ pub enum Step {
     Remove(Host),
     /// Boots a member without power with an empty disk and this node id, which replaces its entry in `corosync.conf`, if any.
     Add(Host, u32),
+    /// From now on, users start Pacemaker again wherever it has stopped as requested. Until [`Step::Recover`], they also change a
+    /// node attribute every few seconds.
+    BusyUsers,
+    /// Ends all faults of hosts and of the network: heals, thaws corosync, and boots or starts whatever does not run.
+    Recover,
     /// Waits until all commands have ended.
     AwaitCommands,
     /// Repairs agents, and waits until all commands have ended, all members with power are online and the DC is idle.
@@ -166,6 +175,9 @@ pub enum Step {
     Check,
     /// Does the same, and all resources must run, on all hosts.
     CheckAll,
+    /// Waits until [`crate::Judge::check_health`] finds nothing. In the simulator, that must happen within this time, and within
+    /// 30 s of the last change of a daemon, a host or the network. Real daemons get as long as for [`Step::Check`].
+    AwaitHealth(Duration),
     /// Begins a part of the timeline that is compared with upstream's by itself. Expectations apply to the current one.
     Phase(&'static str),
 
@@ -222,6 +234,7 @@ keywords!(Step {
     "start" => Start(host),
     "reboot-remote" => Reboot(host, time),
     "power-off" => PowerOff(host),
+    "lose" => Lose(resource),
     "boot" => Boot(host),
     "split" => Split(host),
     "cut-path" => CutPath(host),
@@ -230,10 +243,13 @@ keywords!(Step {
     "break-switch" => BreakSwitch(is_broken),
     "remove" => Remove(host),
     "add" => Add(host, id),
+    "busy-users" => BusyUsers,
+    "recover" => Recover,
     "await-commands" => AwaitCommands,
     "repair" => Repair,
     "check" => Check,
     "check-all" => CheckAll,
+    "await-health" => AwaitHealth(time),
     "phase" => Phase(name),
     "run" => Shell(text),
     "run-on" => ShellOn(host, text),
@@ -257,14 +273,26 @@ keywords!(Step {
 });
 
 impl Step {
-    /// Returns whether the simulator has this step.
-    pub(crate) fn is_simulated(self) -> bool {
+    /// Returns the venue that cannot carry out this step, if there is one.
+    pub(crate) fn impossible_in(self, is_model: bool) -> Option<Venue> {
+        use {Command::*, Step::*};
+        match self {
+            CutPath(_) | BadNetwork | Reboot(..) => Some(Venue::Hosts),
+            Shell(_) | ShellOn(..) | ShellOnAll(_) | AwaitAll(_) | Spawn(..) => Some(Venue::Simulator),
+            ForEach(_) | While(_) | End | StopPacemaker(_) | ShutDown(_) | BringUp(_) => Some(Venue::Simulator),
+            SwapStack(_) | SwapStackInPlace(_) | EndUnlessSystole(_) => Some(Venue::Simulator),
+            Settle | Await(_) | ExpectOrder(_) | ExpectNone(_) | ExpectExactly(_) => Some(Venue::Simulator),
+            Run(_, Promote(_) | Connect(_) | MoveConnection(_) | SetGeneration(..) | SetNote(..)) if !is_model => {
+                Some(Venue::Simulator)
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns whether a runner must ask the judge for this step.
+    pub(crate) fn needs_judge(self) -> bool {
         use Step::*;
-        let needs_shell = matches!(self, Shell(_) | ShellOn(..) | ShellOnAll(_) | AwaitAll(_) | Spawn(..));
-        let needs_hosts = self.nesting() != 0 || matches!(self, StopPacemaker(_) | ShutDown(_) | BringUp(_));
-        let needs_upstream = matches!(self, SwapStack(_) | SwapStackInPlace(_) | EndUnlessSystole(_));
-        let needs_timeline = matches!(self, Settle | Await(_) | ExpectOrder(_) | ExpectNone(_) | ExpectExactly(_));
-        !(needs_shell || needs_hosts || needs_upstream || needs_timeline)
+        matches!(self, Check | CheckAll | AwaitHealth(_) | Repair | Recover | Crash(_) | Lose(_))
     }
 
     /// Returns 1 if it begins a loop, -1 if it ends one, and otherwise 0.
@@ -278,16 +306,17 @@ impl Step {
     }
 
     /// Returns the step with this host in the place of `%node`.
-    pub fn for_host(self, host: Host) -> syntax::Result<Step> {
-        Step::read(&mut Words::new(self.write().replace(Host::CURRENT.name(), host.name()).leak()))
+    pub fn for_host(self, host: Host, configuration: &Configuration) -> syntax::Result<Step> {
+        let line = self.write().replace(Host::CURRENT.name(), host.name());
+        Step::read(&mut configuration.custom.words(line.leak()))
     }
 
     /// Fails if the step means nothing for its host, or in this kind of cluster.
     pub(crate) fn check(self, is_model: bool) -> syntax::Result<()> {
         use Step::*;
         match self {
-            Check | CheckAll | Repair | Remove(_) | Add(..) if !is_model => {
-                Err("this step needs the model cluster; with `nodes`, use `settle` and `run`".to_owned())
+            Remove(_) | Add(..) if !is_model => {
+                Err("this step needs the model cluster; with `nodes`, use `run`".to_owned())
             }
             StepClock(Host::CURRENT, _) => Err("name the node: its daemons must start with a fake clock".to_owned()),
             Reboot(host, _) if !host.is_remote() => Err("name a remote node or a guest".to_owned()),
@@ -304,13 +333,4 @@ impl fmt::Display for Step {
     fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
         to.write_str(&self.write())
     }
-}
-
-/// Returns what the constraint with this id keeps off a host, if it is that of a [`Command::Ban`].
-pub fn banned_by(id: &str) -> impl Iterator<Item = (Resource, Host)> {
-    let ban = id.strip_prefix("cli-ban-").and_then(|ban| ban.split_once("-on-"));
-    Resource::ALL.into_iter().filter_map(move |resource| {
-        let (_, host) = ban.filter(|(top, _)| *top == resource.top_id())?;
-        Some((resource, Host::named(host)?))
-    })
 }

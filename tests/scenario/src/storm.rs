@@ -1,14 +1,17 @@
-//! The clusters of storms: two to five members that have a fault every few seconds, and no administrator.
+//! Storms: scenarios in which two to five members have a fault every few seconds, and must recover afterwards.
 //!
 //! The simulator draws the faults while the cluster runs, so that it can aim them at steps of the protocols.
 
 use crate::{
-    configuration::{Pairs, write_set},
+    configuration::{Configuration, write_set},
+    custom::Pairs,
     file::Scenario,
     names::Host,
+    step::Step,
     syntax::Text,
     variety::choose_pairs,
 };
+use std::time::Duration;
 use virtual_hosts::random::Random;
 
 /// Options to choose from. None is a cause to stop a resource or to fence a node.
@@ -21,6 +24,19 @@ const OPTIONS: [(&str, &[&str]); 5] = [
 ];
 const CLONE_OPTIONS: [(&str, &[&str]); 2] = [("interleave", &["true"]), ("notify", &["true"])];
 const OPERATION_DEFAULTS: [(&str, &[&str]); 1] = [("record-pending", &["false"])];
+
+/// Time until a new cluster must run.
+const START: Duration = Duration::from_secs(60);
+/// Time with faults.
+const FAULTS: Duration = Duration::from_secs(90);
+/// Time after the faults in which everything must be well again. Nodes may boot, and a last fencing may take its time.
+const RECOVERY: Duration = Duration::from_secs(300);
+/// Time after which everything must still be well.
+const CALM: Duration = Duration::from_secs(20);
+/// Time for the repair of a failure that had not been noticed before.
+const REPAIR: Duration = Duration::from_secs(10);
+/// Time for a failover, which must not depend on the return of the lost node.
+const FAILOVER: Duration = Duration::from_secs(30);
 
 const MEMBERS: [&str; 5] = ["n1", "n2", "n3", "n4", "n5"];
 
@@ -42,7 +58,8 @@ fn write_primitive(id: &str, interval: u32) -> String {
 }
 
 impl Layout {
-    fn into_scenario(self, seed: u64) -> Scenario {
+    /// Returns the scenario in which this cluster starts, takes the steps `between`, and loses the node with the virtual IP.
+    fn into_scenario(self, seed: u64, between: &[(Duration, Step)]) -> Scenario {
         let names = &MEMBERS[..self.members];
         let options = [&[("stonith-enabled", "true"), ("cluster-recheck-interval", "60s")], &self.options[..]].concat();
         let device = format!(
@@ -66,18 +83,21 @@ impl Layout {
         cib.push(("rsc_defaults", write_set("meta_attributes", "d", &[("resource-stickiness", "100")])));
         cib.push(("op_defaults", write_set("meta_attributes", "o", &self.operation_defaults)));
 
-        Scenario {
-            seed,
-            is_storm: true,
-            nodes: names.iter().filter_map(|name| Host::named(name)).collect(),
-            cib: cib.into_iter().map(|(section, element)| (section, Text(element.leak()))).collect(),
-            ..Scenario::default()
+        let nodes: Vec<Host> = names.iter().filter_map(|name| Host::named(name)).collect();
+        let mut configuration = Configuration { nodes: nodes.leak(), ..Configuration::default() };
+        for (section, element) in cib {
+            configuration.custom.add(section, Text(element.leak())).expect("valid XML");
         }
+
+        let address = configuration.resource("address").expect("a member of the group");
+        let start = [(Duration::ZERO, Step::AwaitHealth(START))];
+        let failover = [(Duration::ZERO, Step::Lose(address)), (Duration::ZERO, Step::AwaitHealth(FAILOVER))];
+        Scenario { seed, configuration, steps: [&start, between, &failover].concat(), ..Scenario::default() }
     }
 }
 
 impl Scenario {
-    /// Returns the cluster of a seed's storm, without steps.
+    /// Returns a seed's storm without its faults, which belong between [`Step::BusyUsers`] and [`Step::Recover`].
     #[must_use]
     pub fn storm(seed: u64) -> Scenario {
         let random = &mut Random::new(seed);
@@ -88,14 +108,20 @@ impl Scenario {
             options: choose_pairs(random, &OPTIONS),
             operation_defaults: choose_pairs(random, &OPERATION_DEFAULTS),
         };
-        layout.into_scenario(seed)
+        let steps = [
+            (Duration::ZERO, Step::BusyUsers),
+            (FAULTS, Step::Recover),
+            (Duration::ZERO, Step::AwaitHealth(RECOVERY)),
+            (CALM, Step::AwaitHealth(REPAIR)),
+        ];
+        layout.into_scenario(seed, &steps)
     }
 
-    /// Returns such a cluster with two members, all resources and default options.
+    /// Returns only the failover of such a cluster, with two members, all resources and default options.
     #[must_use]
-    pub fn plain_pair(seed: u64) -> Scenario {
+    pub fn failover(seed: u64) -> Scenario {
         let none = Pairs::new;
         Layout { members: 2, has_alone: true, clone: Some(none()), options: none(), operation_defaults: none() }
-            .into_scenario(seed)
+            .into_scenario(seed, &[])
     }
 }

@@ -1,5 +1,6 @@
 //! How values are read from the words of a line, and written back. One declaration of a type's syntax serves both directions.
 
+use crate::definition::Definition;
 use std::time::Duration;
 
 /// Why a line is invalid.
@@ -10,6 +11,8 @@ pub(crate) struct Words {
     rest: &'static str,
     /// The nodes and resources that were read. The configuration must have them.
     pub(crate) names: Vec<&'static str>,
+    /// The resources that earlier `cib` lines have defined. They take the place of the model's.
+    pub(crate) definitions: Vec<&'static Definition>,
 }
 
 fn is_separator(letter: char) -> bool {
@@ -18,7 +21,7 @@ fn is_separator(letter: char) -> bool {
 
 impl Words {
     pub(crate) fn new(line: &'static str) -> Words {
-        Words { rest: line, names: Vec::new() }
+        Words { rest: line, names: Vec::new(), definitions: Vec::new() }
     }
 
     /// Returns the next word without reading it. It is empty at the end of the line.
@@ -231,5 +234,9 @@ impl<T: Syntax + Clone> Syntax for &'static [T] {
 
     fn write(&self) -> String {
         self.to_vec().write()
+    }
+
+    fn update(&mut self, later: Self) {
+        *self = [*self, later].concat().leak();
     }
 }

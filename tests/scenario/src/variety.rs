@@ -2,7 +2,8 @@
 
 use crate::{
     agent::{Pace, Role},
-    configuration::{Configuration, Devices, Gap, Location, Pairs, Remote},
+    configuration::{Configuration, Devices, Gap, Location, Remote},
+    custom::Pairs,
     names::{Host, Resource},
 };
 use std::time::Duration;

@@ -11,7 +11,7 @@ use core_agents::{Invocation, ProcessExit, ocf};
 use core_executor::{OperationId, Work};
 use core_fencer::{Agent, RunId};
 use core_messages::attributes::{Change, Task, update};
-use scenario::{Action, Host, Main, Misbehaviour, Pace, Resource, Role};
+use scenario::{Action, Host, Main, Misbehaviour, Resource, Role};
 use std::{collections::BTreeMap, time::Duration};
 use virtual_hosts::random::Random;
 
@@ -84,7 +84,7 @@ impl Cluster {
 
     /// Returns the duration of an action, which is within `usual` milliseconds unless it misbehaves.
     fn choose_duration(&mut self, action: Action, misbehaviour: Option<Misbehaviour>, usual: (u64, u64)) -> Duration {
-        let pace = self.judge.scenario.as_ref().map_or(Pace::QUICK, |judge| judge.configuration().pace(action));
+        let pace = self.configuration().pace(action);
         match misbehaviour {
             Some(Misbehaviour::Hangs) => FOR_EVER,
             Some(Misbehaviour::IsSlow) => pace.slow,
@@ -100,9 +100,10 @@ impl Cluster {
         resource: Resource,
         action: Action,
     ) -> (Option<Misbehaviour>, Duration) {
+        let host = self.nodes[node].host;
         let is_here = self.agent_faults.place.is_none_or(|place| place == node);
         let misbehaviour = is_here.then(|| self.agent_faults.misbehaviours.remove(&(resource, action))).flatten();
-        let misbehaviour = misbehaviour.or_else(|| self.take_delay(Main::Agent(resource, action, Host(node))));
+        let misbehaviour = misbehaviour.or_else(|| self.take_delay(Main::Agent(resource, action, host)));
         if action != Action::Monitor || misbehaviour.is_some() {
             self.record_moment(&format!(
                 "{}: {action:?} of {resource:?} begins, {misbehaviour:?}",
@@ -110,31 +111,32 @@ impl Cluster {
             ));
         }
         if misbehaviour.is_some_and(|how| how != Misbehaviour::IsSlow) {
-            self.judge.record_failed_action(node, resource, action);
+            self.judge.record_failed_action(host, resource, action);
         }
         if matches!(misbehaviour, Some(Misbehaviour::Fails | Misbehaviour::Hangs)) || action == Action::Stop {
             self.note_truth(|truth, _| truth.record_doubt(resource, node, true));
         }
         if misbehaviour == Some(Misbehaviour::Hangs) && self.agent_faults.is_unkillable {
             // no stop gets past it
-            self.judge.record_failed_action(node, resource, Action::Stop);
+            self.judge.record_failed_action(host, resource, Action::Stop);
         }
         if action != Action::Monitor {
-            self.judge.check_begin(node, resource, action);
+            self.observer.accept(self.judge.check_begin(host, resource, action));
         }
 
         let range = if action == Action::Monitor { (5, 50) } else { (20, 1500) };
-        let usual = self.narrow(range, (resource as u64) << 8 | action as u64);
+        let number = Resource::ALL.iter().position(|other| *other == resource).unwrap_or_default();
+        let usual = self.narrow(range, (number as u64) << 8 | action as u64);
         (misbehaviour, self.choose_duration(action, misbehaviour, usual))
     }
 
     /// Starts a simulated resource agent, which acts when it ends.
     pub(crate) fn start_agent(&mut self, node: usize, operation: OperationId, call: &Invocation, record: Option<Work>) {
         let variable = |name| last_value(&call.environment, &[name]);
-        let resource = Resource::named(variable("OCF_RESOURCE_INSTANCE")).expect("a resource");
+        let resource = self.configuration().resource(variable("OCF_RESOURCE_INSTANCE")).expect("a resource");
         let interval = Duration::from_millis(variable("OCF_RESKEY_CRM_meta_interval").parse().unwrap_or(0));
-        let target = Host::named(variable("OCF_RESKEY_CRM_meta_migrate_target"));
-        let target = target.map(|Host(target)| (target, self.nodes[target].boots));
+        let target = Host::named(variable("OCF_RESKEY_CRM_meta_migrate_target")).map(|host| self.node_of(host));
+        let target = target.map(|target| (target, self.nodes[target].boots));
         let action = call.arguments.first().and_then(|name| Action::named(name));
         let (misbehaviour, duration) = match action {
             Some(action) => self.begin_action(node, resource, action),
@@ -161,8 +163,8 @@ impl Cluster {
         {
             if work.action.is_some_and(|action| action != Action::Monitor) {
                 self.record_moment(&format!("{}: the agent of {:?} is killed", self.nodes[node].name, work.resource));
-                self.judge.record_kill(node, work.resource);
-                if self.has_late_failures() && work.misbehaviour == Some(Misbehaviour::Hangs) {
+                self.judge.record_kill(self.nodes[node].host, work.resource);
+                if self.configuration().has_late_failures() && work.misbehaviour == Some(Misbehaviour::Hangs) {
                     self.apply_resource_action(node, work);
                 }
             }
@@ -205,7 +207,8 @@ impl Cluster {
                 let code = self.apply_resource_action(node, work);
                 if !work.interval.is_zero() && self.nodes[node].life(Part::Executor) == process.life {
                     let run = (node, process.life, operation);
-                    self.judge.record_monitor_result(&self.nodes[node].name, work, run, code != ocf::OK);
+                    self.judge.record_monitor(self.nodes[node].host, work.resource, work.interval);
+                    self.observer.record_monitor_result(&self.nodes[node].name, work.resource, run, code != ocf::OK);
                     if code == ocf::NOT_RUNNING {
                         self.harm.record_crash(work.resource);
                     }
@@ -227,26 +230,21 @@ impl Cluster {
         }
     }
 
-    fn has_late_failures(&self) -> bool {
-        self.judge.scenario.as_ref().is_some_and(|judge| judge.configuration().has_late_failures())
-    }
-
-    fn missing_software_code(&self, node: usize, resource: Resource) -> Option<i32> {
-        self.judge.scenario.as_ref()?.configuration().missing_software_code(resource, Host(node))
-    }
-
     /// Carries out the action of a resource agent, and returns its exit code.
     fn apply_resource_action(&mut self, node: usize, work: ResourceAction) -> i32 {
         let lies = work.action == Some(Action::Stop) && self.has_mutation(Mutation::LyingAgent);
         let Some(action) = work.action.filter(|_| !lies) else { return ocf::OK };
         let resource = work.resource;
-        if let Some(code) = self.missing_software_code(node, resource).filter(|_| action == Action::Monitor) {
+        let host = self.nodes[node].host;
+        if let Some(code) =
+            self.configuration().missing_software_code(resource, host).filter(|_| action == Action::Monitor)
+        {
             return code;
         }
 
         let before = self.nodes[node].resources.get(&resource).copied().unwrap_or_default();
         let target = work.target.filter(|_| action == Action::MigrateTo);
-        self.judge.migration_sources.extend(target.map(|(target, _)| ((target, resource), node)));
+        self.observer.migration_sources.extend(target.map(|(target, _)| ((target, resource), node)));
         let fails = matches!(work.misbehaviour, Some(Misbehaviour::Fails | Misbehaviour::Hangs));
         // Fabric fencing only protects a resource that needs the disks for its migration, see limits.md.
         let is_cut = target.is_some_and(|(target, boots)| {
@@ -255,7 +253,7 @@ impl Cluster {
         let (role, code) = match work.misbehaviour {
             Some(Misbehaviour::IsDegraded) => (before, before.degraded_code()),
 
-            _ if fails && !is_cut && self.has_late_failures() => (action.apply(before, false).0, 1),
+            _ if fails && !is_cut && self.configuration().has_late_failures() => (action.apply(before, false).0, 1),
             _ => action.apply(before, fails || is_cut),
         };
         if action == Action::Start {
@@ -263,24 +261,24 @@ impl Cluster {
         }
         if role != before {
             self.set_role(node, resource, role);
-            self.judge.check_resource_change(&self.nodes, node, resource, role);
+            self.observer.starts += usize::from(role == Role::Started);
         }
         if code == ocf::OK && matches!(action, Action::Start | Action::Stop | Action::Promote) {
             self.note_truth(|truth, _| truth.record_doubt(resource, node, false));
         }
         if action != Action::Monitor {
             self.record_moment(&format!("{}: {action:?} of {resource:?} ends with {code}", self.nodes[node].name));
-            self.judge.check_end(node, resource, action, (role, code));
+            self.observer.accept(self.judge.check_end(host, resource, action, (role, code)));
         }
         if let Some((target, _)) = target.filter(|_| role < before) {
             self.set_role(target, resource, Role::Started);
-            self.judge.check_role(target, resource, Role::Started);
+            self.observer.accept(self.judge.check_role(self.nodes[target].host, resource, Role::Started));
         }
         self.power_guests();
         let is_probe = action == Action::Monitor && work.interval.is_zero();
-        if resource == Resource::Store && !is_probe {
+        if resource.is_promotable() && !is_probe {
             let (name, value) =
-                (Some("master-store".to_owned()), role.promotion_score().map(|score| score.to_string()));
+                (Some(format!("master-{}", resource.id())), role.promotion_score().map(|score| score.to_string()));
             self.send_attribute_request(
                 node,
                 &update(&[Change { task: Some(Task::Update), name, value, ..Change::default() }]),
@@ -298,7 +296,7 @@ impl Cluster {
             _ => self.nodes[node].resources.insert(resource, role),
         };
         if before.is_none() && role > Role::Stopped {
-            self.judge.record_activation(&self.nodes, node, resource);
+            self.observer.record_activation(&self.nodes, node, resource);
         }
 
         if before.is_some() && role == Role::Stopped {
@@ -320,11 +318,14 @@ impl Cluster {
             ("off" | "reboot", _) if kind == "weak" || self.agent_faults.is_switch_broken => 1,
             ("off" | "reboot", _) => {
                 self.record_moment(&format!("{} fences {port} ({kind} {action})", self.nodes[node].name));
-                let Some(target) = self.judge.check_fencing(&self.nodes, node, port, since) else { return 1 };
+                let verdict = self.judge.check_outlet(port, last_value(parameters, &["nodename"]));
+                let Some(host) = self.observer.accept(verdict) else { return 1 };
+                let target = self.node_of(host);
+                self.observer.check_fencing(&self.nodes, node, target, since);
                 self.note_truth(|truth, now| truth.record_fencing(target, now));
                 if kind == "storage" {
                     self.harm.record_cut_off(target, self.has_disks(target));
-                    self.judge.record_cut_off(target);
+                    self.judge.record_cut_off(host);
                 } else if !self.has_mutation(Mutation::LyingDevice) {
                     self.reboot(target);
                 }
@@ -332,7 +333,9 @@ impl Cluster {
             }
             ("on", "storage") => {
                 self.record_moment(&format!("{} unfences {port}", self.nodes[node].name));
-                self.judge.check_unfencing(port);
+                if let Some(host) = Host::at_outlet(port) {
+                    self.observer.accept(self.judge.check_unfencing(host));
+                }
                 0
             }
             ("metadata" | "monitor" | "status" | "on", _) => 0,

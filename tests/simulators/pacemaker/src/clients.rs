@@ -44,8 +44,9 @@ impl Expectation {
 }
 
 impl Cluster {
-    /// Schedules the first change of an attribute. Each change schedules the next one.
-    pub(crate) fn start_clients(&mut self) {
+    /// Makes the users busy, and schedules their first change of an attribute. Each change schedules the next one.
+    pub(crate) fn start_users(&mut self) {
+        self.has_busy_users = true;
         self.queue.add(Duration::ZERO, Event::Change);
     }
 

@@ -7,17 +7,17 @@ use crate::{
     events::{Event, Events, Input, Process},
     faults::Storm,
     harm::Harm,
-    judge::{Flaw, Judge, Rule},
     moments::Witnesses,
     mutation::Mutation,
-    node::Node,
+    node::{Node, node_id},
+    observer::Observer,
     part::Part,
 };
 use core_controller::Now;
 use core_peers::Host;
 use core_types::LogLine;
-use core_xml::Document;
-use scenario::Step;
+use core_xml::{Document, Limits};
+use scenario::{Configuration, Flaw, Judge, Rule, Site, Step};
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 use virtual_hosts::random::Random;
 
@@ -35,12 +35,15 @@ pub(crate) struct Cluster {
     pub(crate) network: Box<dyn Network>,
     pub(crate) nodes: Vec<Node>,
     pub(crate) judge: Judge,
+    pub(crate) observer: Observer,
     /// Processes of agents that run, by node and number.
     pub(crate) processes: BTreeMap<(usize, u64), Process>,
     pub(crate) last_process: u64,
     pub(crate) agent_faults: AgentFaults,
     /// What waits for the end of a split on the connections to remote nodes, each with the index of its sender.
     pub(crate) held_segments: Vec<(usize, Event)>,
+    /// Whether users start Pacemaker again where it has stopped as requested.
+    pub(crate) has_busy_users: bool,
     /// What draws the faults, while a seed's storm lasts.
     pub(crate) storm: Option<Storm>,
     /// The faults of the storm so far, and their ends, each with its time.
@@ -66,13 +69,21 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     /// Creates a cluster of nodes without power. Remote nodes come last. `is_traced` prints all events.
-    pub(crate) fn new(
-        seed: u64,
-        nodes: Vec<Node>,
-        corosync: Corosync,
-        mutation: Option<Mutation>,
-        is_traced: bool,
-    ) -> Cluster {
+    pub(crate) fn new(seed: u64, configuration: &Configuration, corosync: Corosync, is_traced: bool) -> Cluster {
+        let site = Site { remote_address: "192.0.2.1", has_reference_tools: false, storage_agent: "fence_scsi" };
+        let cib = Document::parse(&configuration.cib(site), Limits::default()).expect("valid XML");
+        let mut nodes = Vec::new();
+        for (index, &host) in configuration.hosts().iter().enumerate() {
+            let mut node = Node::new(host, (!host.is_remote()).then(|| node_id(index)), cib.clone());
+            if let Some(release) = configuration.release {
+                node.release = release.parse().expect("a known release");
+            }
+            node.is_kept_off = configuration.machine_of(host).is_some();
+            nodes.push(node);
+        }
+
+        let mut judge = Judge::new(configuration);
+        judge.expect_escalation_reports();
         let members = nodes.iter().filter(|node| !node.is_remote()).count();
         Cluster {
             queue: Events::default(),
@@ -83,13 +94,15 @@ impl Cluster {
                 Corosync::Real => Box::new(Engines::new(seed, members)),
                 Corosync::Model => Box::new(Model::new(members)),
             },
-            mutation,
+            mutation: None,
             nodes,
-            judge: Judge::default(),
+            judge,
+            observer: Observer::new(configuration),
             processes: BTreeMap::new(),
             last_process: 0,
             agent_faults: AgentFaults::default(),
             held_segments: Vec::new(),
+            has_busy_users: false,
             storm: None,
             storm_steps: Vec::new(),
             moments: Vec::new(),
@@ -102,6 +115,16 @@ impl Cluster {
             is_traced,
             digest: 0,
         }
+    }
+
+    /// Returns the configuration with which the cluster has started.
+    pub(crate) fn configuration(&self) -> &Configuration {
+        self.judge.configuration()
+    }
+
+    /// Returns the index of a host's node.
+    pub(crate) fn node_of(&self, host: scenario::Host) -> usize {
+        self.nodes.iter().position(|node| node.host == host).expect("a host of the scenario")
     }
 
     /// Returns a random duration between two bounds, which are inclusive and in milliseconds.
@@ -167,15 +190,15 @@ impl Cluster {
     /// Runs corosync and all events up to the virtual time `until`. Fails at the first violation of a rule.
     pub(crate) fn run_until(&mut self, until: Duration) -> Result<(), Flaw> {
         self.record_truth();
-        while self.judge.violation().is_none() {
+        while self.observer.violation().is_none() {
             if let Some((now, deliveries)) = self.network.advance(self.queue.next_time(until)) {
                 self.queue.now = now;
                 if deliveries.iter().any(|(.., delivery)| !matches!(delivery, Delivery::Message(..))) {
-                    self.judge.record_disturbance(self.queue.now);
+                    self.observer.record_disturbance(self.queue.now);
                 }
                 self.queue_deliveries(deliveries);
             } else if let Some(text) = self.network.violation() {
-                self.judge.record_violation(Rule::Corosync, text);
+                self.observer.record_violation(Rule::Corosync, text);
             } else if let Some(event) = self.queue.next(until) {
                 self.handle_event(event);
                 self.record_truth();
@@ -183,15 +206,15 @@ impl Cluster {
                 break;
             }
         }
-        self.judge.violation().cloned().map_or(Ok(()), Err)
+        self.observer.violation().cloned().map_or(Ok(()), Err)
     }
 
     /// Carries out an event, unless it is for an earlier life of its daemon or an earlier boot of its node. All but
-    /// inputs, agent exits and attribute changes count as a disturbance for the judge.
+    /// inputs, agent exits and attribute changes count as a disturbance for the observer.
     fn handle_event(&mut self, event: Event) {
         if !matches!(event, Event::Input(..) | Event::End(..) | Event::Change | Event::Read(..) | Event::Escalation(..))
         {
-            self.judge.record_disturbance(self.queue.now);
+            self.observer.record_disturbance(self.queue.now);
         }
         match event {
             Event::Input(node, part, life, _) | Event::Start { node, part, life, .. }
@@ -200,7 +223,10 @@ impl Cluster {
             Event::Start { node, part, is_respawned, .. } => self.start_daemon(node, part, is_respawned),
             Event::End(node, number) => self.end_process(node, number),
             Event::Boot(node) => self.boot(node),
-            Event::Resume(node, boots) if self.nodes[node].boots == boots => self.resume_pacemaker(node),
+            Event::Resume(node, boots) if self.nodes[node].boots == boots => {
+                self.judge.record_step(Step::Start(self.nodes[node].host));
+                self.resume_pacemaker(node);
+            }
             Event::Resume(..) => {}
             Event::Escalation(node, boots) => self.record_escalation(node, boots),
             Event::Rings => {

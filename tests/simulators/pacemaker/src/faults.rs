@@ -3,7 +3,7 @@
 use crate::{Cluster, Corosync, administration::Administrator, events::Event};
 use core_types::Nanos;
 use corosync_sim::faults::Fault;
-use scenario::{Daemon, Host, Resource, Step};
+use scenario::{Configuration, Daemon, Step};
 use std::time::Duration;
 use virtual_hosts::random::Random;
 
@@ -62,24 +62,24 @@ impl Storm {
         Duration::from_millis(least + self.random.below(most - least + 1))
     }
 
-    /// Returns a fault, and the step that ends it with its delay.
-    fn draw_fault(&mut self, hosts: &[Host]) -> (Step, Option<(Duration, Step)>) {
-        let host = self.random.choose(hosts);
+    /// Returns a fault, and the step that ends it with its delay. `None` if it would hit a resource that the cluster lacks.
+    fn draw_fault(&mut self, configuration: &Configuration) -> Option<(Step, Option<(Duration, Step)>)> {
+        let host = self.random.choose(configuration.hosts());
         let healing = Some((self.draw_delay(OUTAGE), Step::Heal));
-        match self.random.choose(&self.kinds) {
+        Some(match self.random.choose(&self.kinds) {
             Kind::Kill => (Step::Kill(host, self.random.choose(&Daemon::CHILDREN)), None),
             Kind::PowerOff => (Step::PowerOff(host), Some((self.draw_delay(POWER_LOSS), Step::Boot(host)))),
             Kind::Split => (Step::Split(host), healing),
             Kind::Crash => {
-                let resources = [Resource::Address, Resource::Database, Resource::Alone, Resource::Each];
-                (Step::Crash(self.random.choose(&resources)), None)
+                let id = self.random.choose(&["address", "database", "alone", "each"]);
+                (Step::Crash(configuration.resource(id)?), None)
             }
             Kind::Stop => (Step::Stop(host), None),
             Kind::KillCorosync => (Step::Kill(host, Daemon::Corosync), None),
             Kind::BadNetwork => (Step::BadNetwork, healing),
             Kind::CutPath => (Step::CutPath(host), healing),
             Kind::Pause => (Step::Freeze(host, Daemon::Corosync), healing),
-        }
+        })
     }
 }
 
@@ -108,8 +108,8 @@ impl Cluster {
 
     /// Injects a random fault, and schedules its end.
     pub(crate) fn inject_fault(&mut self) {
-        let hosts: Vec<Host> = self.nodes.iter().filter_map(|node| Host::named(&node.name)).collect();
-        let Some((fault, ending)) = self.storm.as_mut().map(|storm| storm.draw_fault(&hosts)) else { return };
+        let drawn = self.storm.as_mut().and_then(|storm| storm.draw_fault(self.judge.configuration()));
+        let Some((fault, ending)) = drawn else { return };
         self.take_storm_step(fault);
         if let Some((delay, step)) = ending {
             self.queue.add(delay, Event::Step(step));
@@ -119,10 +119,8 @@ impl Cluster {
     /// Carries out a fault or its end, and records it.
     pub(crate) fn take_storm_step(&mut self, step: Step) {
         self.storm_steps.push((self.queue.now, step));
-        self.judge.only_daemons &= matches!(step, Step::Kill(_, daemon) if daemon != Daemon::Corosync);
-        if let Err((rule, text)) = Administrator::new(self).take_step(step) {
-            self.judge.record_violation(rule, text);
-        }
+        let verdict = Administrator::new(self).take_step(step);
+        self.observer.accept(verdict);
     }
 
     /// Pauses a node's corosync for a time. Replaces an earlier pause.
@@ -131,31 +129,19 @@ impl Cluster {
         self.network.inject_corosync_fault(Fault::Pause(node, end));
     }
 
-    /// Permanently cuts the power of the node that runs the resource `address`. Panics if no node does.
-    pub(crate) fn power_off_address_node(&mut self) {
-        let node = self
-            .nodes
-            .iter()
-            .position(|node| node.resources.contains_key(&Resource::Address))
-            .expect("a healthy cluster");
-        self.judge.only_daemons = false;
-        self.judge.record_disturbance(self.queue.now);
-        self.keep_off(node);
-    }
-
     /// Ends the faults and schedules their repair: heals the network, boots nodes without power or corosync, and starts
     /// pacemaker where it has stopped.
-    pub(crate) fn repair_faults(&mut self) {
-        self.trace("no more faults");
+    pub(crate) fn end_faults(&mut self) {
         self.storm = None;
         self.queue
             .retain(|event| !matches!(event, Event::Fault | Event::TargetedFault | Event::Step(_) | Event::Change));
         self.heal();
         for node in 0..self.nodes.len() {
-            if self.nodes[node].has_power && !self.network.is_up(node) {
+            if self.nodes[node].has_power && !self.has_cluster_layer(node) {
                 self.cut_power(node);
             }
-            self.nodes[node].is_kept_off = false;
+            // A guest boots with its machine.
+            self.nodes[node].is_kept_off &= self.configuration().machine_of(self.nodes[node].host).is_some();
             let boots = self.nodes[node].boots;
             self.queue.add(Duration::from_secs(1), Event::Boot(node));
             self.queue.add(Duration::from_secs(1), Event::Resume(node, boots));

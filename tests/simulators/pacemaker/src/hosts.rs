@@ -44,7 +44,7 @@ impl Cluster {
         self.nodes[node].booted = self.queue.now;
         self.nodes[node].has_had_controller = false;
         self.trace(&format!("{} boots", self.nodes[node].name));
-        self.judge.record_boot(node);
+        self.judge.record_boot(self.nodes[node].host);
         if !self.nodes[node].is_remote() {
             self.network.start(node);
             self.schedule_rings_after_join();
@@ -61,7 +61,7 @@ impl Cluster {
     pub(crate) fn resume_pacemaker(&mut self, node: usize) {
         if self.nodes[node].is_stopped && self.nodes[node].is_stopping && self.has_cluster_layer(node) {
             self.trace(&format!("pacemaker starts on {}", self.nodes[node].name));
-            self.judge.record_restart(node);
+            self.observer.record_restart(node);
             // a backup is only valid under the launcher that its daemon has had
             self.nodes[node].backup.clear();
             self.start_pacemaker(node);
@@ -70,7 +70,7 @@ impl Cluster {
 
     /// Starts the stack again on a member where it has ended after a fencing from the disks. Its resources still run.
     pub(crate) fn start_without_disks(&mut self, node: usize) {
-        let needs_reboot = self.judge.scenario.as_ref().is_some_and(|judge| judge.needs_reboot(Host(node)));
+        let needs_reboot = self.judge.needs_reboot(self.nodes[node].host);
         if !needs_reboot || !self.nodes[node].is_stopped || self.nodes[node].is_remote() {
             return;
         }
@@ -107,7 +107,8 @@ impl Cluster {
         own.expected.record_node_left();
         self.processes.retain(|(owner, _), _| *owner != node);
         self.drop_held_segments(node);
-        self.judge.record_power_loss(node);
+        self.judge.record_power_loss(self.nodes[node].host);
+        self.observer.record_power_loss(node);
         if !self.nodes[node].is_remote() {
             self.network.stop(node);
             self.schedule_rings_after_loss();
@@ -117,7 +118,7 @@ impl Cluster {
 
     /// Boots each guest whose machine has started, and turns off those whose machines do not run.
     pub(crate) fn power_guests(&mut self) {
-        let guests: Vec<_> = self.judge.scenario.iter().flat_map(|judge| judge.configuration().guests()).collect();
+        let guests: Vec<_> = self.configuration().guests().collect();
         for (Host(guest), machine) in guests {
             let is_running = self.members().iter().any(|node| node.resources.contains_key(&machine));
             let was_running = !self.nodes[guest].is_kept_off;
@@ -150,7 +151,7 @@ impl Cluster {
 
     /// Reboots a node because one of its daemons demands that.
     pub(crate) fn reset(&mut self, node: usize) {
-        self.judge.check_loss(node, "has reset itself");
+        self.observer.accept(self.judge.check_loss(self.nodes[node].host, "has reset itself"));
         self.reboot(node);
     }
 
@@ -165,7 +166,7 @@ impl Cluster {
         for part in Part::CHILDREN.into_iter().filter(|part| part.has_group()) {
             self.queue_input(None, node, part, Duration::ZERO, Input::CorosyncLost);
         }
-        self.judge.record_corosync_loss(node);
+        self.observer.record_corosync_loss(node);
         self.schedule_rings_after_loss();
     }
 

@@ -1,8 +1,9 @@
 //! Simulates pacemaker on all nodes of a cluster in one thread: the state machines of its daemons, with a virtual clock and
 //! simulated resources, fence devices and networks. One seed determines everything.
 //!
-//! A cluster has random faults and must then recover, or follows the steps of a scenario ([`Kind`]). [`moments`] tries each
-//! disturbance at each point of a story, and [`fencing`] simulates only fencers. The `judge` sees only what a user could see: what runs where, which nodes have power, and the CIB.
+//! A cluster follows the steps of a scenario, to which a storm adds random faults ([`Kind`]). [`moments`] tries each disturbance at
+//! each point of a story, and [`fencing`] simulates only fencers. [`scenario::Judge`] checks what it would also see of a real
+//! cluster, and the `observer` what happens inside the daemons.
 
 mod administration;
 mod agents;
@@ -16,10 +17,10 @@ mod faults;
 pub mod fencing;
 mod harm;
 mod hosts;
-mod judge;
 pub mod moments;
 mod mutation;
 mod node;
+mod observer;
 mod outcome;
 mod part;
 mod queue;
@@ -30,7 +31,6 @@ mod upgrade;
 
 use cluster::Cluster;
 use corosync::Corosync;
-pub use judge::Rule;
 pub use mutation::Mutation;
 pub use outcome::{Outcome, Violation};
 pub use run::{Kind, UPGRADE_WITH_FAULTS, run, run_file, run_twice, shrink, trace_failover};

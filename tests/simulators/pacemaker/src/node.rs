@@ -10,7 +10,7 @@ use core_ipc::ClientId;
 use core_pacemaker_daemon::launcher::Launcher;
 use core_types::Release;
 use core_xml::Document;
-use scenario::{Resource, Role};
+use scenario::{Host, Resource, Role};
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     rc::Rc,
@@ -20,6 +20,7 @@ use std::{
 /// A member of the cluster, or a remote node.
 #[derive(Clone)]
 pub(crate) struct Node {
+    pub(crate) host: Host,
     pub(crate) name: String,
     /// Its id in `corosync.conf`. `None` for a remote node, and for a member that was removed.
     pub(crate) listed_id: Option<u32>,
@@ -88,9 +89,10 @@ pub(crate) fn node_id(index: usize) -> u32 {
 
 impl Node {
     /// Creates a node without power. A remote node has no id. `disk` is its stored CIB.
-    pub(crate) fn new(name: String, id: Option<u32>, disk: Document) -> Node {
+    pub(crate) fn new(host: Host, id: Option<u32>, disk: Document) -> Node {
         Node {
-            name,
+            host,
+            name: host.name().to_owned(),
             listed_id: id,
             id: id.unwrap_or_default(),
             release: Release::OLDEST,

@@ -1,10 +1,8 @@
 //! How a run has ended.
 
-use crate::{
-    Cluster,
-    judge::{Flaw, Rule},
-};
+use crate::Cluster;
 use core_xml::Form;
+use scenario::{Flaw, Rule};
 use std::{
     fmt,
     panic::{AssertUnwindSafe, catch_unwind},
@@ -26,13 +24,13 @@ pub struct Outcome {
 
 /// Something that users rely on, and that did not hold.
 #[derive(Clone, Debug)]
-pub struct Violation<R = Rule> {
+pub struct Violation {
     /// The seed.
     pub seed: u64,
     /// Time since the start of the run.
     pub at: Duration,
     /// What did not hold.
-    pub rule: R,
+    pub rule: Rule,
     /// What happened instead.
     pub text: String,
 }
@@ -45,7 +43,7 @@ impl Violation {
     }
 }
 
-impl<R: fmt::Debug> fmt::Display for Violation<R> {
+impl fmt::Display for Violation {
     fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Violation { seed, at, rule, text } = self;
         write!(to, "seed {seed} violates {rule:?} after {:.3} s: {text}", at.as_secs_f64())
@@ -60,12 +58,12 @@ pub(crate) fn observe(
 ) -> Result<Outcome, Violation> {
     let result = catch_unwind(AssertUnwindSafe(|| run(cluster)));
     let result = result.unwrap_or_else(|_| Err((Rule::Panic, "a daemon panicked".to_owned())));
-    let lack = cluster.judge.lack_of_evidence.take().map(|text| (Rule::Evidence, text));
+    let lack = cluster.observer.lack_of_evidence.take().map(|text| (Rule::Evidence, text));
     match result.and_then(|recovery| lack.map_or(Ok(recovery), Err)) {
         Ok(recovery) => Ok(Outcome {
             digest: cluster.digest,
-            starts: cluster.judge.starts,
-            fencings: cluster.judge.fencings,
+            starts: cluster.observer.starts,
+            fencings: cluster.observer.fencings,
             recovery,
         }),
         Err((rule, text)) => {

@@ -3,14 +3,9 @@
 //! Both runs continue from one calm cluster, and their agents and reboots take equally long. Only the delays of messages
 //! differ, once the runs have diverged.
 
-use crate::{
-    Cluster, Corosync, Outcome, Rule, Violation,
-    administration::{Administrator, new_cluster},
-    harm::Harm,
-    outcome::observe,
-};
+use crate::{Cluster, Corosync, Outcome, Violation, administration::Administrator, harm::Harm, outcome::observe};
 use core_messages::departure::Safeguards;
-use scenario::{Scenario, Step};
+use scenario::{Rule, Scenario, Step};
 use std::time::Duration;
 use virtual_hosts::random::Random;
 
@@ -23,7 +18,7 @@ const TIMINGS: u64 = 64;
 pub(crate) fn run(scenario: &Scenario, is_traced: bool) -> Result<Outcome, Violation> {
     let seed = scenario.seed;
     let (start, steps) = scenario.steps.split_at(1);
-    let mut calm = new_cluster(seed, &scenario.configuration, Corosync::Model, is_traced);
+    let mut calm = Cluster::new(seed, &scenario.configuration, Corosync::Model, is_traced);
     observe(&mut calm, seed, |cluster| Administrator::run(cluster, start))?;
 
     // A safeguard can save a transition, so that a resource moves before a node is back, and again after that. Such luck

@@ -33,9 +33,7 @@ impl Cluster {
                     self.note_truth(|truth, _| _ = truth.unconfirmed_units.remove(&node));
                 }
                 // the executor does not say whether it monitors
-                if let Some(judge) = &mut self.judge.scenario {
-                    judge.record_monitor(Host(node), Resource::Unit, scenario::Role::Started.monitor_interval());
-                }
+                self.judge.record_monitor(Host(node), Resource::Unit, scenario::Role::Started.monitor_interval());
                 UnitAnswer::Text(state.to_owned())
             }
             UnitCall::Start(_) => {

@@ -1,11 +1,9 @@
 //! A rolling upgrade of a cluster whose nodes have different releases.
 
-use crate::{
-    Cluster,
-    judge::{Flaw, Rule},
-};
+use crate::Cluster;
 use core_types::{Change, Release};
 use core_xml::compare_versions;
+use scenario::{Flaw, Rule};
 use std::time::Duration;
 
 /// The releases that nodes begin with. All end with the last one.
@@ -23,6 +21,7 @@ pub(crate) fn run(cluster: &mut Cluster) -> Result<(), Flaw> {
     for (index, node) in cluster.nodes.iter_mut().enumerate() {
         node.release = releases[(index + shift) % releases.len()];
     }
+    cluster.has_busy_users = true;
     cluster.schedule_first_boots();
     settle(cluster, find_unfinished_start)?;
     for node in (0..count).map(|index| (first + index) % count) {
@@ -33,7 +32,7 @@ pub(crate) fn run(cluster: &mut Cluster) -> Result<(), Flaw> {
         cluster.nodes[node].release = releases[releases.len() - 1];
         settle(cluster, find_unfinished_start)?;
     }
-    if cluster.judge.fencings > 0 {
+    if cluster.observer.fencings > 0 {
         return Err((Rule::Fencing, "a node was fenced during the upgrade".to_owned()));
     }
     Ok(())
@@ -60,7 +59,7 @@ fn settle(cluster: &mut Cluster, find_flaw: impl Fn(&Cluster) -> Option<Flaw>) -
 
 /// Returns a violation unless all nodes work, and the DC has written its feature set into the CIB.
 fn find_unfinished_start(cluster: &Cluster) -> Option<Flaw> {
-    cluster.find_recovery_flaw().or_else(|| {
+    cluster.find_health_flaw().or_else(|| {
         let dc =
             cluster.nodes.iter().find(|node| node.controller.as_ref().is_some_and(|own| own.machine.is_leader()))?;
         let cib = dc.current_cib()?;

@@ -1,6 +1,7 @@
 //! Runs clusters of fencers with faults (`make sim` runs many more), and checks that the judge notices bugs.
 
-use pacemaker_sim::fencing::{Mutation, Rule, run, run_twice};
+use pacemaker_sim::fencing::{Mutation, run, run_twice};
+use scenario::Rule;
 
 /// Number of seeds.
 const SEEDS: u64 = 300;
@@ -25,7 +26,7 @@ fn every_guarantee_holds() {
 /// Returns the rule that a bug must be seen to violate.
 fn violated_rule(mutation: Mutation) -> Rule {
     match mutation {
-        Mutation::FailureIsSuccess | Mutation::ShortLevels => Rule::Truth,
+        Mutation::FailureIsSuccess | Mutation::ShortLevels => Rule::Fencing,
         Mutation::LostRequests | Mutation::RepeatedResults | Mutation::UnnoticedDeaths => Rule::Answers,
         Mutation::DifferentReports => Rule::Agreement,
         Mutation::NoLimits | Mutation::NoBans => Rule::Devices,

@@ -1,9 +1,9 @@
 //! Runs whole clusters with faults (`make sim` runs many more), and checks that the judge notices bugs.
 
 use pacemaker_sim::{
-    Kind, Mutation, Outcome, Rule, UPGRADE_WITH_FAULTS, Violation, moments::Selection, run, run_file, run_twice, shrink,
+    Kind, Mutation, Outcome, UPGRADE_WITH_FAULTS, Violation, moments::Selection, run, run_file, run_twice, shrink,
 };
-use scenario::{Scenario, Story, files_in};
+use scenario::{Rule, Scenario, Step, Story, files_in};
 use std::{
     path::Path,
     sync::atomic::{AtomicUsize, Ordering},
@@ -189,6 +189,7 @@ fn a_failing_storm_shrinks_to_a_file_with_few_faults() {
 
     let (scenario, violation) = shrink(failure.seed, Kind::Model, mutation).unwrap();
     assert_eq!(violation.symptom(), failure.symptom());
-    assert!(scenario.steps.len() <= 3, "{scenario}");
+    let is_fault = |step: &Step| !matches!(step, Step::AwaitHealth(_) | Step::BusyUsers | Step::Recover);
+    assert!(scenario.steps.iter().filter(|(_, step)| is_fault(step)).count() <= 3, "{scenario}");
     assert_eq!(Scenario::parse(Path::new("shrunk"), &scenario.to_string()).unwrap().steps, scenario.steps);
 }

@@ -65,7 +65,7 @@ pub fn run(name: &str, scenario: &Scenario, members: &[Member], stage: &Stage) -
     let logs = layout::target()?.join("drill").join(format!("{name}.{}", describe(members)).replace([',', '/'], "_"));
     let timeline = driver::run(scenario, stacks.collect::<Result<_>>()?, Purpose::Test, &logs)?;
 
-    // The model's judge has seen to this already.
+    // The judge has only seen the resources that it knows.
     match parity::find_double_run(scenario, &timeline)? {
         Some(finding) if !scenario.is_model() => Err(format!("{finding}; logs are in {}", logs.display())),
         _ => Ok(logs),

@@ -11,8 +11,8 @@ const EVENTS: [(&str, &str); 6] = [
     ("Removing all {lost} attributes", "the token has timed out: the new membership is {left} alone (two_node)"),
     ("Requesting fencing", "Pacemaker can't know whether {lost} still uses the virtual IP, so it requests fencing"),
     ("{left} fences {lost}", "the fence device confirms that {lost} is off"),
-    ("{left}: Start of Address begins", "Pacemaker starts the virtual IP on {left}"),
-    ("{left}: Address is Started", "{left} has the virtual IP"),
+    ("{left}: Start of address begins", "Pacemaker starts the virtual IP on {left}"),
+    ("{left}: address is Started", "{left} has the virtual IP"),
 ];
 
 /// Builds the simulator and prints the timeline of its failover. `reason` says why there are no virtual hosts.

@@ -1,13 +1,10 @@
 //! Compares what `cluster-status check` predicts for the loss of a node with what then happens.
 
 use super::Administrator;
-use crate::{
-    Cluster,
-    judge::{Flaw, Rule},
-};
+use crate::Cluster;
 use core_diagnosis::{Check, Corosync, Fault, Outlook, Surroundings, Votes};
 use core_status::Input;
-use scenario::{Host, Resource, Role, Scenario, Step};
+use scenario::{Flaw, Host, Resource, Role, Rule, Scenario, Step};
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,

@@ -1,61 +1,34 @@
-//! Carries out a [`scenario::Scenario`]: the same configurations, commands and faults as `make chaos`.
+//! Carries out a [`scenario::Scenario`], as `make chaos` does on real daemons.
 
 mod calm;
 pub(crate) mod forecast;
 mod tools;
 
-use crate::{
-    Cluster, Corosync,
-    judge::{Flaw, Rule},
-    node::{Node, node_id},
-    part::Part,
-};
+use crate::{Cluster, part::Part};
 use core_xml::{Document, Limits};
 use corosync_sim::faults::Fault;
-use scenario::{Command, Configuration, Daemon, Host, Resource, Role, STEP_TIMEOUT, Site, Step, WATCH};
+use scenario::{Command, Daemon, Flaw, Host, Resource, Role, Rule, STEP_TIMEOUT, Step, WATCH};
 use std::time::Duration;
 use tools::Tools;
 
 /// Time between two looks of the administrator at the cluster.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// Time between two checks of a cluster's health.
+const HEALTH_INTERVAL: Duration = Duration::from_secs(1);
+/// Time in which a cluster must be healthy after the last change of a daemon, a node or the network.
+const STABILIZE_TIMEOUT: Duration = Duration::from_secs(30);
+/// Time in which the controllers of a new cluster only wait for a DC, by default.
+const DEADTIME: Duration = Duration::from_secs(20);
 /// Time in which corosync has dropped a node without power. The simulated one does not know that its id changes.
 const RING_TIMEOUT: Duration = Duration::from_secs(15);
 /// The CIB of a node with an empty disk.
 const EMPTY_CIB: &str = "<cib crm_feature_set='3.16.1' validate-with='pacemaker-3.9' epoch='0' num_updates='0' admin_epoch='0'>\
                          <configuration><crm_config/><nodes/><resources/><constraints/></configuration><status/></cib>";
 
-/// Returns a cluster without power.
-pub(crate) fn new_cluster(seed: u64, configuration: &Configuration, corosync: Corosync, is_traced: bool) -> Cluster {
-    let site = Site { remote_address: "192.0.2.1", has_reference_tools: false, storage_agent: "fence_scsi" };
-    let text = configuration.cib(site);
-    let cib = Document::parse(&text, Limits::default()).expect("valid XML");
-    let node =
-        |host: &Host| Node::new(host.name().to_owned(), (!host.is_remote()).then(|| node_id(host.0)), cib.clone());
-    let mut nodes: Vec<Node> = configuration.hosts().iter().map(node).collect();
-    if let Some(release) = configuration.release {
-        nodes.iter_mut().for_each(|node| node.release = release.parse().expect("a known release"));
-    }
-    for (Host(guest), _) in configuration.guests() {
-        nodes[guest].is_kept_off = true;
-    }
-
-    let mut judge = scenario::Judge::new(configuration);
-    judge.expect_escalation_reports();
-    let mut cluster = Cluster::new(seed, nodes, corosync, None, is_traced);
-    cluster.judge.scenario = Some(judge);
-    cluster.trace(&format!("{configuration:?}"));
-    cluster
-}
-
 /// Returns the program that a step names. `None` for corosync.
 fn part_of(daemon: Daemon) -> Option<Part> {
     let index = Daemon::CHILDREN.iter().position(|child| *child == daemon);
     index.map(|index| Part::CHILDREN[index]).or((daemon == Daemon::Launcher).then_some(Part::Launcher))
-}
-
-/// Returns the index of a host's node. A cluster with more than three members has no remote node.
-fn node_of(host: Host) -> usize {
-    if Host::ALL.contains(&host) { host.0 } else { host.0 - Host::REMOTES.len() }
 }
 
 /// Whoever takes the steps.
@@ -101,7 +74,7 @@ impl Administrator<'_> {
     /// Waits until all commands have ended and `find_flaw` finds nothing. Fails with the flaw after the step's timeout.
     fn wait_until(&mut self, mut find_flaw: impl FnMut(&mut Self) -> Result<Option<Flaw>, Flaw>) -> Result<(), Flaw> {
         let begin = self.cluster.queue.now;
-        let timeout = self.cluster.judge.scenario.as_ref().map_or(STEP_TIMEOUT, scenario::Judge::step_timeout);
+        let timeout = self.cluster.judge.step_timeout();
         loop {
             self.wait(POLL_INTERVAL)?;
             let waited = self.cluster.queue.now - begin;
@@ -118,22 +91,25 @@ impl Administrator<'_> {
     pub(crate) fn take_step(&mut self, step: Step) -> Result<(), Flaw> {
         let cluster = &mut *self.cluster;
         cluster.trace(&format!("STEP {step}"));
-        cluster.judge.record_step(step, cluster.queue.now);
+        cluster.record_step(step);
         cluster.note_truth(|truth, now| truth.record_step(step, now));
+
+        let hosts = cluster.configuration().hosts();
+        let node_of = |host| hosts.iter().position(|own| *own == host).expect("a host of the scenario");
         match step {
             Step::Run(host, command) => {
                 if let Command::Restart(resource) | Command::SetGeneration(resource, _) = command {
                     cluster.expect_restart(resource);
                 }
-                self.tools.run(cluster, host.0, command);
+                self.tools.run(cluster, node_of(host), command);
             }
             Step::Misbehave(resource, action, how) => {
                 cluster.agent_faults.misbehaviours.insert((resource, action), how);
             }
             Step::Crash(resource) => {
-                if let Some(node) = cluster.nodes.iter().position(|node| node.resources.contains_key(&resource)) {
-                    cluster.set_role(node, resource, Role::Stopped);
-                    cluster.judge.check_role(node, resource, Role::Stopped);
+                if let Some(host) = cluster.find_host_of(resource) {
+                    cluster.set_role(node_of(host), resource, Role::Stopped);
+                    cluster.observer.accept(cluster.judge.check_role(host, resource, Role::Stopped));
                     cluster.power_guests();
                 }
             }
@@ -157,6 +133,11 @@ impl Administrator<'_> {
             }
             Step::Reboot(host, time) => cluster.request_reboot(node_of(host), time),
             Step::PowerOff(host) => cluster.keep_off(node_of(host)),
+            Step::Lose(resource) => {
+                if let Some(host) = cluster.find_host_of(resource) {
+                    cluster.keep_off(node_of(host));
+                }
+            }
             Step::Boot(host) => {
                 cluster.nodes[node_of(host)].is_kept_off = false;
                 cluster.boot(node_of(host));
@@ -168,6 +149,9 @@ impl Administrator<'_> {
             Step::BreakSwitch(is_broken) => cluster.agent_faults.is_switch_broken = is_broken,
             Step::Remove(Host(node)) => return self.remove_member(node),
             Step::Add(Host(node), id) => return self.add_member(node, id),
+            Step::BusyUsers => cluster.start_users(),
+            Step::Recover => cluster.end_faults(),
+            Step::AwaitHealth(limit) => return self.await_health(limit),
             Step::AwaitCommands => return self.wait_until(|_| Ok(None)),
             Step::Repair => {
                 cluster.agent_faults.misbehaviours.clear();
@@ -182,6 +166,27 @@ impl Administrator<'_> {
             Step::Phase(_) => {}
             _ => unreachable!("a file with `{step}` is refused before it runs"),
         }
+        Ok(())
+    }
+
+    /// Waits until the cluster is healthy. Fails with its flaw after `limit`, or after [`STABILIZE_TIMEOUT`] without a disturbance.
+    fn await_health(&mut self, limit: Duration) -> Result<(), Flaw> {
+        let begin = self.cluster.queue.now;
+        if begin >= self.cluster.last_plan.max(self.cluster.observer.last_disturbance) + WATCH {
+            self.cluster.check_idle_dc()?;
+        }
+
+        loop {
+            self.wait(HEALTH_INTERVAL)?;
+            let now = self.cluster.queue.now;
+            self.longest_wait = self.longest_wait.max(now - begin);
+            let Some(flaw) = self.cluster.find_health_flaw() else { break };
+            let quiet_since = begin.max(DEADTIME).max(self.cluster.observer.last_disturbance);
+            if now >= (begin + limit).min(quiet_since + STABILIZE_TIMEOUT) {
+                return Err(flaw);
+            }
+        }
+        self.cluster.judge.record_health();
         Ok(())
     }
 
@@ -238,10 +243,21 @@ impl Administrator<'_> {
 }
 
 impl Cluster {
+    /// Tells the judge and the observer of a step that is about to be taken.
+    pub(crate) fn record_step(&mut self, step: Step) {
+        self.judge.record_step(step);
+        self.observer.record_step(step, self.queue.now);
+    }
+
+    /// Returns the first host on which a resource runs.
+    fn find_host_of(&self, resource: Resource) -> Option<Host> {
+        self.nodes.iter().find(|node| node.resources.contains_key(&resource)).map(|node| node.host)
+    }
+
     /// Records that a user wants a resource restarted, and with it those that it is tied to.
     fn expect_restart(&mut self, resource: Resource) {
-        let Some(judge) = &self.judge.scenario else { return };
-        for other in Resource::ALL.into_iter().filter(|other| judge.configuration().are_related(resource, *other)) {
+        for other in Resource::ALL.into_iter().filter(|other| self.judge.configuration().are_related(resource, *other))
+        {
             let roles = self.nodes.iter().map(|node| node.resources.get(&other).copied().unwrap_or_default());
             self.harm.record_restart_request(other, &roles.collect::<Vec<_>>());
         }

@@ -87,11 +87,7 @@ fn write_set(element: &str, id: &str, name: &str, value: impl std::fmt::Display)
 
 /// Returns the element of a resource's group or clone with this content, or else the resource's own.
 fn write_top(resource: Resource, content: &str) -> String {
-    let element = match resource {
-        Resource::Address | Resource::Database => "group",
-        Resource::Each | Resource::Store | Resource::FirstShard | Resource::SecondShard => "clone",
-        _ => "primitive",
-    };
+    let element = resource.top_element();
     format!("<{element} id='{}'>{content}</{element}>", resource.top_id())
 }
 
@@ -171,7 +167,7 @@ fn delete_history(cluster: &mut Cluster, node: usize, status: &Status, id: &str,
     let Some(router) = router else { return };
     let agent = match id {
         _ if Host::named(id).is_some() => "class='ocf' provider='pacemaker' type='remote'",
-        _ => Resource::named(id).map_or("class='stonith' type='fence_drill'", Resource::agent),
+        _ => cluster.configuration().resource(id).map_or("class='stonith' type='fence_drill'", Resource::agent),
     };
     let route = if *router == target.name { String::new() } else { format!("router_node='{router}'") };
     let mode = if target.online { "" } else { "mode='cib'" };
@@ -212,7 +208,8 @@ fn clean_on(
     nodes: &[NodeIndex],
     is_deleted: impl Fn(&'static str, NodeIndex) -> bool,
 ) {
-    for id in Resource::ALL.into_iter().filter(|other| other.top_id() == resource.top_id()).map(Resource::id) {
+    let resources = cluster.configuration().resources().to_vec();
+    for id in resources.into_iter().filter(|other| other.top_id() == resource.top_id()).map(Resource::id) {
         for on in nodes.iter().copied() {
             let (host, is_remote) = (Some(status[on].name.clone()), status.is_guest_or_remote(on));
             let failures = Failures { host, resource: Some(id.to_owned()), is_remote, ..Failures::default() };
@@ -243,7 +240,8 @@ pub(super) fn remove_node(cluster: &mut Cluster, node: usize, removed: usize) {
 fn is_active(cluster: &Cluster, node: usize, resource: Resource) -> bool {
     let Some(cib) = cluster.nodes[node].current_cib() else { return true };
     let status = cluster.read_status(node, cib.clone());
-    let is_meant = |id: &str| Resource::named(id).is_some_and(|other| other.top_id() == resource.top_id());
+    let is_meant =
+        |id: &str| cluster.configuration().resource(id).is_some_and(|other| other.top_id() == resource.top_id());
     status.resources.ids().any(|rsc| is_meant(id_in_histories(&status, rsc)) && !status[rsc].running_on.is_empty())
 }
 
@@ -355,7 +353,7 @@ impl Tools {
                 Awaited::Fencer(call, target) => {
                     let result = cluster.nodes[node].fence_results.remove(&call);
                     if let (Some(true), Some(target)) = (result, target) {
-                        cluster.judge.check_fence_success(target);
+                        cluster.observer.accept(cluster.judge.check_fence_success(target));
                     }
                     result.is_none() && !is_late
                 }

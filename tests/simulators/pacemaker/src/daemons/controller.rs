@@ -10,7 +10,6 @@ use crate::{
     agents::RESOURCE_METADATA,
     corosync::Delivery,
     events::{Event, Input},
-    judge::Rule,
     mutation::Mutation,
     part::Part,
 };
@@ -25,6 +24,7 @@ use core_messages::{
 };
 use core_peers::Host;
 use core_xml::Document;
+use scenario::Rule;
 use std::{
     collections::{BTreeMap, VecDeque},
     rc::Rc,
@@ -300,7 +300,7 @@ impl Cluster {
     }
 
     /// Carries out the controller's actions, and reports votes, operations, fail counts and fencing requests to the
-    /// judge. A reset cuts the node's power and drops the remaining actions.
+    /// observer. A reset cuts the node's power and drops the remaining actions.
     fn carry_out_for_controller(&mut self, node: usize, actions: Vec<Action>) {
         for action in actions {
             let Some(own) = &mut self.nodes[node].controller else { return };
@@ -308,7 +308,7 @@ impl Cluster {
                 Action::Send(to, message) => {
                     if Header::of(&message).is_some_and(|header| header.task == task::VOTE) {
                         let calls = own.cib_calls.len() + own.commands.len();
-                        self.judge.check_vote(self.members().len(), calls, self.queue.now);
+                        self.observer.check_vote(self.members().len(), calls, self.queue.now);
                     }
                     if Header::of(&message).is_some_and(|header| header.task == task::INVOKE) {
                         self.moments.push(self.queue.now);
@@ -338,7 +338,7 @@ impl Cluster {
                     let (reached, Some(client)) = (own.reached.clone(), own.fencer) else { continue };
                     self.call_fencer(node, Part::Controller, client, id, &call);
                     if let Request::Fence { target, .. } = &call.request {
-                        self.judge.check_fencing_request(&self.nodes, &reached, target, self.queue.now);
+                        self.observer.check_fencing_request(&self.nodes, &reached, target, self.queue.now);
                         self.maybe_schedule_targeted_fault(FAULT_CHANCE_AFTER_FENCING);
                     }
                 }
@@ -392,7 +392,7 @@ impl Cluster {
         let expected = leader.map(|(node, life)| controller_id(node, life));
         if let Some(key) = key.filter(|key| !expected.as_ref().is_some_and(|id| key.is_from(id))) {
             let text = format!("{} obeys {}, not {expected:?}", self.nodes[node].name, key.controller);
-            self.judge.record_violation(Rule::Orders, text);
+            self.observer.record_violation(Rule::Orders, text);
         }
     }
 
@@ -404,7 +404,7 @@ impl Cluster {
 
         for node in own.reached.iter().copied() {
             let member = &self.nodes[node];
-            let is_fenced = self.judge.scenario.as_ref().is_some_and(|judge| judge.needs_reboot(scenario::Host(node)));
+            let is_fenced = self.judge.needs_reboot(member.host);
             if member.leader != leader || is_fenced {
                 continue;
             }
@@ -415,24 +415,26 @@ impl Cluster {
                 };
 
                 // A probe can overtake a migration. The DC probes the target again when it has settled the source.
-                let source = self.judge.migration_sources.get(&(node, *resource));
+                let source = self.observer.migration_sources.get(&(node, *resource));
                 let is_unknown = !has_evidence(&node) && !source.is_some_and(has_evidence);
-                if is_unknown && !self.judge.may_need_probe(&self.nodes, node, *resource) {
+                if is_unknown && !self.observer.may_need_probe(&self.nodes, node, *resource) {
                     let text =
                         format!("{} has no evidence of {} on {}", self.nodes[dc].name, resource.id(), member.name);
-                    self.judge.lack_of_evidence.get_or_insert(text);
+                    self.observer.lack_of_evidence.get_or_insert(text);
                 }
             }
         }
     }
 
-    /// Reports each increment of a fail count in an attribute update to the judge.
+    /// Reports each increment of a fail count in an attribute update to the observer. Skips fence devices, which also
+    /// fail if the fencer dies.
     fn check_fail_count_updates(&mut self, message: &Document) {
         for change in changes_in(message).into_iter().filter(|change| change.value.as_deref() == Some("value++")) {
             let name = change.name.as_deref().unwrap_or_default();
             let resource = name.strip_prefix("fail-count-").and_then(|name| name.split_once('#'));
-            if let (Some((resource, _)), Some(host)) = (resource, &change.host) {
-                self.judge.check_fail_count_increment(host, resource);
+            let resource = resource.and_then(|(id, _)| self.configuration().resource(id));
+            if let (Some(resource), Some(host)) = (resource, &change.host) {
+                self.observer.check_fail_count_increment(host, resource);
             }
         }
     }
@@ -447,7 +449,7 @@ impl Cluster {
             return self.set_timer(node, Part::Controller, Some(deadline));
         }
         if code == 0 && was_reachable && self.network.is_in_full_ring(node) {
-            self.judge.record_clean_stop(&self.nodes, node, self.queue.now);
+            self.observer.record_clean_stop(&self.nodes, node, self.queue.now);
             self.harm.record_shutdown(&self.nodes[node]);
         }
         self.exit_daemon(node, Part::Controller, code);

@@ -24,7 +24,7 @@ pub(super) fn process_id(part: Part, life: u64) -> u32 {
 }
 
 impl Cluster {
-    /// Starts a node's fencer, which requests the CIB. In a scenario, that takes as long as with a large one.
+    /// Starts a node's fencer, which requests the CIB. In the model cluster, that takes as long as with a large one.
     pub(super) fn start_fencer(&mut self, node: usize) {
         let cib = self.connect_to_cib(node, Part::Fencer, &[Notification::Diff]);
         let settings = Settings {
@@ -35,7 +35,7 @@ impl Cluster {
         };
         let clients = BTreeMap::new();
         self.nodes[node].fencer = Some(Fencer { machine: Machine::new(settings), clients, cib });
-        if self.judge.scenario.is_none() {
+        if !self.configuration().is_model() {
             return self.read_cib_for_fencer(node);
         }
         let delay = self.random_delay((0, 500));

@@ -41,9 +41,7 @@ impl Cluster {
             self.nodes[node].is_stopping = true;
             self.queue_input(None, node, part, Duration::ZERO, Input::Stop);
 
-            let limit =
-                self.judge.scenario.as_ref().and_then(|judge| judge.configuration().time_option("shutdown-escalation"));
-            if let Some(limit) = limit {
+            if let Some(limit) = self.configuration().time_option("shutdown-escalation") {
                 self.queue.add(limit, Event::Escalation(node, self.nodes[node].boots));
             }
         }
@@ -53,7 +51,7 @@ impl Cluster {
     pub(crate) fn record_escalation(&mut self, node: usize, boots: u64) {
         let own = &self.nodes[node];
         if own.boots == boots && own.is_stopping && own.spawned.contains(&Part::Controller) {
-            self.judge.scenario.iter_mut().for_each(|judge| judge.record_escalation(scenario::Host(node)));
+            self.judge.record_escalation(own.host);
         }
     }
 
@@ -155,7 +153,7 @@ impl Cluster {
         }
     }
 
-    /// Ends the launcher with an exit code. A user who has stopped it outside a scenario starts it again within 20 s.
+    /// Ends the launcher with an exit code. A busy user who has stopped it starts it again within 20 s.
     fn finish_stop(&mut self, node: usize, code: u8) {
         let own = &mut self.nodes[node];
         if own.launcher.is_none() {
@@ -165,7 +163,7 @@ impl Cluster {
         own.is_stopped = true;
         own.expected.record_node_left();
         self.trace(&format!("pacemaker ends on {} with status {code}", self.nodes[node].name));
-        if code == exit::OK && self.judge.scenario.is_none() {
+        if code == exit::OK && self.has_busy_users {
             let delay = self.random_delay((1000, 20_000));
             self.queue.add(delay, Event::Resume(node, self.nodes[node].boots));
         }

@@ -109,7 +109,7 @@ impl Cluster {
             return;
         }
         self.trace(&format!("{part:?} ends on {}: {exit:?}", self.nodes[node].name));
-        self.judge.record_disturbance(self.queue.now);
+        self.observer.record_disturbance(self.queue.now);
         let own = &mut self.nodes[node];
         let (was_running, mut links) = (own.is_running(part), Vec::new());
         let was_early = part == Part::Controller && own.early_inputs.is_some();
@@ -124,7 +124,7 @@ impl Cluster {
                 links.extend(own.executor.iter().flat_map(|executor| &executor.links).copied());
                 let agents = self.processes.iter().filter(|((owner, _), _)| *owner == node);
                 let changing = agents.filter_map(|(_, process)| process.work.resource());
-                self.judge.record_executor_loss(node, own.resources.keys().copied().chain(changing));
+                self.observer.record_executor_loss(node, own.resources.keys().copied().chain(changing));
             }
             Part::Controller => self.close_links(node),
             _ => {}

@@ -26,7 +26,7 @@ pub(super) fn decode_message(bytes: &[u8]) -> Rc<Document> {
 impl Cluster {
     /// Returns the time that a daemon needs for each event of the CIB manager, unless that is negligible.
     pub(super) fn read_time(&self) -> Option<Duration> {
-        self.judge.scenario.as_ref()?.configuration().read_time
+        self.configuration().read_time
     }
 
     /// Queues an event for a slow client.

@@ -94,7 +94,7 @@ impl Cluster {
             return self.try_port(node, remote, *timeout);
         }
 
-        self.judge.record_connection(remote, node);
+        self.judge.record_connection(Host(remote), Host(node));
         if matches!(action, RemoteAction::Connect { .. } | RemoteAction::Disconnect) {
             self.close_link(node, remote);
         }

@@ -59,7 +59,7 @@ impl Cluster {
             let remote = graph.attribute(action, "operation_key")?.strip_suffix("_migrate_from_0")?;
             Some((Host::named(remote)?, Host::named(graph.attribute(action, "on_node")?)?))
         };
-        for (Host(remote), Host(target)) in graph.walk(graph.root()).nodes().filter_map(read_move) {
+        for (remote, target) in graph.walk(graph.root()).nodes().filter_map(read_move) {
             self.judge.record_connection(remote, target);
         }
     }

@@ -2,7 +2,7 @@
 
 use super::{
     devices::{METADATA, Topology},
-    judge::{Judge, Request, Rule, Run},
+    judge::{Judge, Request, Run},
     mutation::Mutation,
 };
 use crate::{
@@ -17,6 +17,7 @@ use core_ipc::{ClientId, Flags};
 use core_messages::fencer::{self, Call, Event as Subject, HistoryEntry, Notification, Operation, Options};
 use core_peers::Host;
 use core_xml::Document;
+use scenario::Rule;
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 use virtual_hosts::random::Random;
 
@@ -348,7 +349,7 @@ impl Cluster {
             }
             Action::Run(id, agent) => self.start_process(node, id, &agent),
             Action::Kill(id) => self.kill_agent(node, id),
-            Action::Panic => self.judge.record_violation(Rule::Truth, "a node without a watchdog resets itself"),
+            Action::Panic => self.judge.record_violation(Rule::Fencing, "a node without a watchdog resets itself"),
             Action::Log(line) => {
                 for byte in line.text.bytes() {
                     self.digest = (self.digest ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);

@@ -2,34 +2,11 @@
 
 use super::devices::Topology;
 use core_messages::fencer::{FenceResult, HistoryEntry, Options};
+use scenario::{Flaw, Rule};
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
 };
-
-/// What users of fencers rely on.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Rule {
-    /// A node is reported as fenced only after a device has fenced it, or a person has confirmed that it is off. A level needs all
-    /// its devices.
-    Truth,
-    /// Each request gets one result.
-    Answers,
-    /// All fencers report the same end of an operation, once.
-    Agreement,
-    /// A device runs only where it may, for a request, and no more agents than its limit.
-    Devices,
-    /// A node fences itself only if no other one can.
-    Others,
-    /// No fencer waits for anything when all is done, and all histories are equal.
-    Leftovers,
-    /// After the faults, a request succeeds if a device can fence the target.
-    Recovery,
-    /// No fencer panics.
-    Panic,
-    /// The same seed gives the same run.
-    Determinism,
-}
 
 /// How long messages and a timeout's margin may keep an operation alive after its result.
 const LATE_FENCING_MAX: Duration = Duration::from_secs(60);
@@ -60,7 +37,7 @@ pub(super) struct Run {
 /// What happened, and the first violation.
 #[derive(Default)]
 pub(super) struct Judge {
-    violation: Option<(Rule, String)>,
+    violation: Option<Flaw>,
     pub(super) requests: BTreeMap<i32, Request>,
     /// Time of the last success of each device for each target.
     successes: BTreeMap<(String, String), Duration>,
@@ -75,7 +52,7 @@ pub(super) struct Judge {
 
 impl Judge {
     /// Returns the first violated rule with its description, if any.
-    pub(super) fn violation(&self) -> Option<&(Rule, String)> {
+    pub(super) fn violation(&self) -> Option<&Flaw> {
         self.violation.as_ref()
     }
 
@@ -132,7 +109,7 @@ impl Judge {
                 .any(|way| way.iter().all(|device| self.has_fenced_since(device, target, since)))
         };
         if action == "on" && !all_off() {
-            self.record_violation(Rule::Truth, format!("{text} before it is off"));
+            self.record_violation(Rule::Fencing, format!("{text} before it is off"));
         }
     }
 
@@ -163,7 +140,7 @@ impl Judge {
             .any(|way| way.iter().all(|device| self.has_fenced_since(device, &target, since)));
         let confirmed = |request: &Request| request.target == target && request.options.contains(Options::CONFIRMED);
         if is_success && !is_fenced && !options.contains(Options::CONFIRMED) && !self.requests.values().any(confirmed) {
-            self.record_violation(Rule::Truth, format!("call {call} reports that {target} was fenced"));
+            self.record_violation(Rule::Fencing, format!("call {call} reports that {target} was fenced"));
         }
     }
 

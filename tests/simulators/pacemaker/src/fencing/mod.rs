@@ -10,6 +10,5 @@ mod judge;
 mod mutation;
 mod run;
 
-pub use judge::Rule;
 pub use mutation::Mutation;
 pub use run::{Outcome, run, run_twice};

@@ -3,12 +3,12 @@
 use super::{
     cluster::{Cluster, Event},
     devices::SPARE,
-    judge::Rule,
     mutation::Mutation,
 };
 use crate::outcome::Violation;
 use core_fencer::Fencer;
 use core_messages::fencer::{FenceResult, Options, Request};
+use scenario::{Flaw, Rule};
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     time::Duration,
@@ -36,7 +36,7 @@ pub struct Outcome {
 ///
 /// # Errors
 /// The first violation of a [`Rule`].
-pub fn run(seed: u64, mutation: Option<Mutation>, is_traced: bool) -> Result<Outcome, Violation<Rule>> {
+pub fn run(seed: u64, mutation: Option<Mutation>, is_traced: bool) -> Result<Outcome, Violation> {
     let nodes = [3, 2, 4][usize::try_from(seed % 3).unwrap_or(0)];
     let mut cluster = Cluster::new(seed, nodes, mutation, is_traced);
     let result = catch_unwind(AssertUnwindSafe(|| run_phases(&mut cluster)));
@@ -47,7 +47,7 @@ pub fn run(seed: u64, mutation: Option<Mutation>, is_traced: bool) -> Result<Out
 
 /// Boots the nodes, injects faults and requests, and lets the cluster recover. Then checks that all requests have
 /// ended, that fencing works and that the histories agree. Fails with the first violation.
-fn run_phases(cluster: &mut Cluster) -> Result<Outcome, (Rule, String)> {
+fn run_phases(cluster: &mut Cluster) -> Result<Outcome, Flaw> {
     for node in 0..cluster.nodes.len() {
         let delay = cluster.random_delay((0, 3000));
         cluster.queue.add(delay, Event::Boot(node));
@@ -85,13 +85,13 @@ fn run_phases(cluster: &mut Cluster) -> Result<Outcome, (Rule, String)> {
 }
 
 /// Runs the cluster for a span of virtual time. Fails with the judge's first violation.
-fn run_for(cluster: &mut Cluster, time: Duration) -> Result<(), (Rule, String)> {
+fn run_for(cluster: &mut Cluster, time: Duration) -> Result<(), Flaw> {
     cluster.run_until(cluster.queue.now + time);
     cluster.judge.violation().cloned().map_or(Ok(()), Err)
 }
 
 /// Fails if a request has no result although its fencer still runs, or if a fencer still has a timer.
-fn check_idle(cluster: &Cluster) -> Result<(), (Rule, String)> {
+fn check_idle(cluster: &Cluster) -> Result<(), Flaw> {
     for (call, request) in &cluster.judge.requests {
         let is_alive = cluster.nodes[request.node].life == request.life;
         if is_alive && request.result.is_none() {
@@ -108,7 +108,7 @@ fn check_idle(cluster: &Cluster) -> Result<(), (Rule, String)> {
 }
 
 /// Requests the fencing of [`SPARE`] on a node. Fails unless it succeeds exactly if the devices and levels allow it.
-fn check_spare_fencing(cluster: &mut Cluster, node: usize) -> Result<(), (Rule, String)> {
+fn check_spare_fencing(cluster: &mut Cluster, node: usize) -> Result<(), Flaw> {
     let request = Request::Fence { target: SPARE.into(), action: "off".to_owned(), tolerance: 0, delay: 0 };
     cluster.send_request(node, request, Options::ALLOW_SELF);
     run_for(cluster, QUIET_TIME)?;
@@ -130,7 +130,7 @@ fn check_spare_fencing(cluster: &mut Cluster, node: usize) -> Result<(), (Rule, 
 ///
 /// # Errors
 /// The first violation of a [`Rule`].
-pub fn run_twice(seed: u64) -> Result<Outcome, Violation<Rule>> {
+pub fn run_twice(seed: u64) -> Result<Outcome, Violation> {
     let (first, second) = (run(seed, None, false)?, run(seed, None, false)?);
     if first == second {
         return Ok(first);

@@ -4,7 +4,7 @@ use super::{
     disturbance::{Disturbance, THIRD, Victim},
     play::{Length, Play, Staging},
 };
-use crate::{Cluster, Outcome, Violation, administration::new_cluster, corosync::Corosync, outcome::observe};
+use crate::{Cluster, Outcome, Violation, corosync::Corosync, outcome::observe};
 use scenario::{Cast, History, Host, Main, Resource, Step, Story};
 use std::{fmt, time::Duration};
 use virtual_hosts::random::Random;
@@ -81,7 +81,7 @@ impl Plot {
 
     /// Returns the cluster at the story's begin. All cases of the plot go on from a copy of it.
     fn prepare(&self, story: &Story, is_traced: bool) -> Result<Cluster, Violation> {
-        let mut cluster = new_cluster(self.seed, &story.configuration, Corosync::Model, is_traced);
+        let mut cluster = Cluster::new(self.seed, &story.configuration, Corosync::Model, is_traced);
         observe(&mut cluster, self.seed, |cluster| {
             Play::new(cluster, self.staging(), story).prepare().map(|()| Duration::ZERO)
         })?;

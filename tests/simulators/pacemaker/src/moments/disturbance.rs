@@ -1,8 +1,8 @@
 //! What can happen to a cluster during a story.
 
-use crate::{Cluster, administration::Administrator, judge::Flaw, part::Part};
+use crate::{Cluster, administration::Administrator, part::Part};
 use core_peers::election::{self, Election};
-use scenario::{Cast, Command, Configuration, Daemon, Host, Section, Step};
+use scenario::{Cast, Command, Configuration, Daemon, Flaw, Host, Section, Step};
 use std::time::Duration;
 
 /// The member that is neither the DC nor the acting one, in most casts.

@@ -1,13 +1,10 @@
 //! Plays a story with its disturbances, until the cluster is calm.
 
 use super::disturbance::{Disturbance, Victim};
-use crate::{
-    Cluster,
-    administration::Administrator,
-    events::Event,
-    judge::{Flaw, Rule},
+use crate::{Cluster, administration::Administrator, events::Event};
+use scenario::{
+    Action, Cast, Command, Daemon, Flaw, Host, Main, Misbehaviour, Resource, Role, Rule, Step, Story, WATCH,
 };
-use scenario::{Action, Cast, Command, Daemon, Host, Main, Misbehaviour, Resource, Role, Step, Story, WATCH};
 use std::time::Duration;
 
 /// Time between two looks of the administrator at the cluster.
@@ -153,7 +150,7 @@ impl<'a> Play<'a> {
     fn disturb(&mut self, disturbance: Disturbance) -> Result<(), Flaw> {
         let (now, cluster) = (self.now(), &self.administrator.cluster);
         let is_elsewhere = matches!(self.story.main, Main::Agent(_, _, host) if host != self.staging.cast.dc);
-        let is_first = cluster.judge.last_disturbance <= cluster.main_begin.unwrap_or_default();
+        let is_first = cluster.observer.last_disturbance <= cluster.main_begin.unwrap_or_default();
         let is_in_flight =
             cluster.main_begin.is_some_and(|begin| now < begin + self.main_timeout().min(self.recovery_timeout()));
         let tests_bystander = disturbance == Disturbance::Power(Victim::Dc) && is_elsewhere && is_in_flight && is_first;
@@ -210,7 +207,7 @@ impl<'a> Play<'a> {
 
     /// Returns a host whose resources run on without disks. It may not have heard of its fencing.
     fn find_host_without_disks(&self) -> Option<Host> {
-        let judge = self.administrator.cluster.judge.scenario.as_ref()?;
+        let judge = &self.administrator.cluster.judge;
         Host::MEMBERS.into_iter().find(|host| judge.needs_reboot(*host))
     }
 
@@ -221,7 +218,7 @@ impl<'a> Play<'a> {
         if self.needed_since.take_if(|since| now >= *since + REACTION).is_none() {
             return Ok(());
         }
-        self.administrator.cluster.judge.record_step(Step::Repair, now);
+        self.administrator.cluster.record_step(Step::Repair);
         self.administrator.cluster.restart_ended_daemons();
         if let Some(Host(node)) = self.find_host_without_disks() {
             self.administrator.cluster.reboot(node);
@@ -265,7 +262,7 @@ impl<'a> Play<'a> {
 
     /// Returns a flaw if a resource does not run, or is not promoted, although nothing prevents that.
     fn find_stopped_resource(&self) -> Option<Flaw> {
-        let judge = self.administrator.cluster.judge.scenario.as_ref()?;
+        let judge = &self.administrator.cluster.judge;
         let is_disabled = |resource: &Resource| {
             let disables = |step: &Step| matches!(step, Step::Run(_, Command::Disable(other)) if other.top_id() == resource.top_id());
             self.story.trigger.iter().any(disables)
@@ -280,11 +277,12 @@ impl<'a> Play<'a> {
     /// they fail with the connection.
     fn find_false_failure(&self) -> Option<Flaw> {
         let cluster = &self.administrator.cluster;
-        let (judge, dc) = (cluster.judge.scenario.as_ref()?, cluster.find_dc()?);
+        let dc = cluster.find_dc()?;
         let status = cluster.read_status(dc, cluster.nodes[dc].current_cib()?.clone());
         let on_members = status.failures.iter().filter(|failure| !status.is_guest_or_remote(failure.node));
-        let mut failed = on_members.filter_map(|failure| Resource::named(&status.resources.definition(failure.rsc).id));
-        let resource = failed.find(|resource| !judge.has_failed(*resource))?;
+        let mut failed = on_members
+            .filter_map(|failure| cluster.configuration().resource(&status.resources.definition(failure.rsc).id));
+        let resource = failed.find(|resource| !cluster.judge.has_failed(*resource))?;
         Some((Rule::Truth, format!("the CIB says that {} has failed", resource.id())))
     }
 }

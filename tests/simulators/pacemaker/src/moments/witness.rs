@@ -3,13 +3,7 @@
 //! The journals of all members that have stayed up must name the same causes. Each cause must be true, and each downtime must lie
 //! within the bounds that the journal states.
 
-use crate::{
-    Cluster,
-    events::AgentAction,
-    judge::{Flaw, Rule},
-    node::Node,
-    part::Part,
-};
+use crate::{Cluster, events::AgentAction, node::Node, part::Part};
 use core_cib::Update;
 use core_diagnosis::journal::{
     Cause, Fact, Interruption, Journal, Level, Millis, Moment, Origin, Recorder, format_duration,
@@ -17,7 +11,7 @@ use core_diagnosis::journal::{
 use core_messages::fencer::Notification;
 use core_status::Input;
 use core_xml::Document;
-use scenario::{Action, Command, Daemon, Host, Resource, Role, Step};
+use scenario::{Action, Command, Daemon, Flaw, Host, Resource, Role, Rule, Step};
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
@@ -246,9 +240,9 @@ impl Cluster {
             Origin::Fencing => {
                 host.is_some_and(|host| truth.fenced.contains_key(&host.0) || truth.troubled.contains_key(&host.0))
             }
-            Origin::Failure => match Resource::named(&cause.chain[0].resource) {
+            Origin::Failure => match self.configuration().resource(&cause.chain[0].resource) {
                 Some(first) => {
-                    self.judge.scenario.as_ref().is_some_and(|judge| judge.has_failed(first))
+                    self.judge.has_failed(first)
                         || has_step(&|step| step == Step::Crash(first))
                         // a node that is only fenced from its storage keeps its other resources running
                         || (cause.chain[0].reason.contains("several nodes") && truth.has_run_twice(first, at))

@@ -1,4 +1,4 @@
-//! The steps that wait until a cluster is at rest: `settle`, and the model's `repair` and `check`.
+//! The steps that wait until a cluster is at rest: `settle`, and the judge's `repair`, `check` and `await-health`.
 
 use super::{
     hosts::Result,
@@ -22,7 +22,7 @@ pub(super) fn query_status(watch: &mut Watch) -> Result<Status> {
     Ok(watch
         .query(console, "timeout 10 crm_mon --output-as=xml")?
         .as_deref()
-        .and_then(Status::parse)
+        .and_then(|xml| Status::parse(xml, &watch.scenario.configuration))
         .unwrap_or_default())
 }
 
@@ -85,7 +85,7 @@ pub(super) fn settle(watch: &mut Watch) -> Result<Attempt<Status>> {
 /// Checks that all commands have ended, and that each host runs or stays off.
 fn check_hosts(watch: &Watch) -> Attempt {
     watch.check_commands()?;
-    Host::ALL.into_iter().try_for_each(|host| match watch.state(host) {
+    watch.scenario.hosts().iter().try_for_each(|&host| match watch.state(host) {
         State::Running | State::Off => Ok(()),
         State::Booting(_) => Err(format!("{host:?} boots")),
         state => Err(format!("{host:?} is {state:?}")),
@@ -125,13 +125,13 @@ fn take_snapshot(watch: &mut Watch) -> Result<Attempt<Snapshot>> {
     };
 
     fs::write(watch.hosts.directory.join("status.xml"), &output)?;
-    let status = Status::parse(&output).ok_or("status.xml is invalid")?;
+    let status = Status::parse(&output, &watch.scenario.configuration).ok_or("status.xml is invalid")?;
     Ok(check_hosts(watch).map(|()| status.snapshot))
 }
 
 /// Starts or reboots the hosts that need it, and checks that all members with power are online.
 pub(super) fn repair(watch: &mut Watch) -> Result<Attempt> {
-    for host in Host::ALL {
+    for &host in watch.scenario.hosts() {
         watch.restart_stopped(host)?;
         if watch.state(host) == State::Broken {
             watch.cut_power(host, "down")?;
@@ -143,6 +143,13 @@ pub(super) fn repair(watch: &mut Watch) -> Result<Attempt> {
         let is_missing = |host: &Host| !snapshot.online.contains(host) && !snapshot.unclean.contains(host);
         watch.members().into_iter().find(is_missing).map_or(Ok(()), |host| Err(format!("{host:?} is not online")))
     }))
+}
+
+/// Lets the judge check the health of an idle cluster.
+pub(super) fn check_health(watch: &mut Watch) -> Result<Attempt> {
+    let snapshot = take_snapshot(watch)?;
+    let judge = watch.judge()?;
+    Ok(snapshot.and_then(|snapshot| judge.check_health(&snapshot).map_err(describe)))
 }
 
 /// Watches an idle cluster, and lets the judge check it.

@@ -73,9 +73,9 @@ fn index_of(scenario: &Scenario, host: Host) -> usize {
     scenario.hosts().iter().take_while(|other| **other != host).count() + usize::from(host.is_remote())
 }
 
-/// Returns the XML with a scenario's resources: the model's first CIB, or what `load_configuration` adds.
+/// Returns the XML with a scenario's resources: the first CIB, or for a script what `load_configuration` adds.
 pub(crate) fn configuration_of(scenario: &Scenario) -> String {
-    if !scenario.is_model() {
+    if scenario.is_script() {
         return scenario.own_configuration();
     }
     let address = lan::address(index_of(scenario, Host::REMOTE), 0).to_string();

@@ -11,7 +11,9 @@ use super::{
     timeline::{FIRST_PHASE, LAST_PHASE},
     watch::{Attempt, State, TIMEOUT, Watch},
 };
-use scenario::{Action, Command, Daemon, Feature, Host, Misbehaviour, Pattern, Resource, Role, Scenario, Step, Text};
+use scenario::{
+    Action, Command, Daemon, Feature, Host, Misbehaviour, Pattern, Resource, Role, Scenario, Step, Text, Venue,
+};
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
@@ -23,7 +25,7 @@ use testkit::lan::Disk;
 
 /// The name of the scenario's copy among the logs.
 pub(crate) const FILE: &str = "steps.scenario";
-/// The first DC, unless the cluster is the model.
+/// The first DC, if the scenario is a script.
 const FIRST: Host = Host(0);
 /// Every recurring monitor runs within this time.
 const MONITORED: Duration = Duration::from_secs(6);
@@ -59,16 +61,7 @@ pub(crate) fn run(
     purpose: Purpose,
     directory: &Path,
 ) -> xtask::Result<String> {
-    let configuration = &scenario.configuration;
-    if configuration.has_guest()
-        || configuration.remote_hosts().len() > 1
-        || configuration.resources().contains(&Resource::Unit)
-    {
-        return Err(
-            "only the simulator has the model's guests, further remote nodes and unit: use `pacemaker-sim file`"
-                .to_owned(),
-        );
-    }
+    scenario.check_venue(Venue::Hosts)?;
 
     let play = || {
         let watch = Watch::new(scenario, Hosts::new(scenario, stacks, directory)?)?;
@@ -114,15 +107,15 @@ impl Run<'_> {
         Ok(self.watch.timeline.text().to_owned())
     }
 
-    /// Starts all nodes. The model's have their resources and start together. Other clusters are empty, and form around n1.
+    /// Starts all nodes. They have their resources and start together. Only a script's cluster is empty, and forms around n1.
     fn form_cluster(&mut self) -> Result<()> {
         if self.scenario.features.contains(&Feature::NoCluster) {
             return self.scenario.hosts().iter().try_for_each(|host| self.watch.power_on(*host, Disk::Kept));
         }
 
-        let is_model = self.scenario.is_model();
+        let is_script = self.scenario.is_script();
         let mut cib =
-            if is_model { configuration_of(self.scenario) } else { include_str!("files/first-cib.xml").to_owned() };
+            if is_script { include_str!("files/first-cib.xml").to_owned() } else { configuration_of(self.scenario) };
         if let Purpose::Comparison(disabled) = self.purpose {
             let pair = format!("<nvpair id='scenario-safeguards' name='disabled-safeguards' value='{disabled}'/>");
             cib = cib.replace(
@@ -134,7 +127,7 @@ impl Run<'_> {
 
         let hosts = self.scenario.hosts();
         self.start_ring(hosts)?;
-        if is_model {
+        if !is_script {
             // The remote node must listen before the members start, or they would fence it.
             return hosts.iter().rev().try_for_each(|host| {
                 self.remove_software(*host)?;
@@ -166,7 +159,7 @@ impl Run<'_> {
         let scenario = self.scenario;
         while let Some(index) = indexes.next() {
             let (pause, step) = scenario.steps[index];
-            let step = node.map_or(Ok(step), |node| step.for_host(node))?;
+            let step = node.map_or(Ok(step), |node| step.for_host(node, &scenario.configuration))?;
             if let Step::EndUnlessSystole(host) = step
                 && !self.watch.hosts.stacks[&host].installed.member.is_systole()
             {
@@ -246,13 +239,8 @@ impl Run<'_> {
                 watch.hosts.split(host);
                 watch.split.insert(host);
             }
-            Step::CutPath(_) | Step::BadNetwork | Step::Reboot(..) => {
-                return Err(format!("only the simulator has `{step}`").into());
-            }
-            Step::Heal => {
-                watch.hosts.cluster.lan().heal_all();
-                watch.split.clear();
-            }
+            Step::CutPath(_) | Step::BadNetwork | Step::Reboot(..) => unreachable!("refused before the run"),
+            Step::Heal => watch.heal(),
             Step::BreakSwitch(is_broken) => {
                 fs::write(watch.hosts.directory.join("broken-switch"), if is_broken { "yes" } else { "" })?;
             }
@@ -261,6 +249,11 @@ impl Run<'_> {
             Step::StopPacemaker(host) => return self.stop_pacemaker(host),
             Step::Start(host) => watch.restart_stopped(host)?,
             Step::PowerOff(host) => watch.power_off(host)?,
+            Step::Lose(resource) => {
+                if let Some(host) = watch.judge()?.hosts_with(resource, Role::Started).first() {
+                    watch.power_off(*host)?;
+                }
+            }
             Step::Boot(host) if watch.state(host) == State::Off => watch.boot(host, Disk::Kept)?,
             Step::Boot(_) | Step::EndUnlessSystole(_) | Step::ForEach(_) | Step::While(_) | Step::End => {}
             Step::ShutDown(hosts) => return self.shut_down(hosts),
@@ -283,11 +276,17 @@ impl Run<'_> {
                 self.watch.boot(host, Disk::Wiped)?;
             }
 
-            Step::AwaitCommands if self.scenario.is_model() => watch.insist(|watch| Ok(watch.check_commands()))?,
+            Step::AwaitCommands if !self.scenario.is_script() => watch.insist(|watch| Ok(watch.check_commands()))?,
             Step::AwaitCommands => return watch.retry(TIMEOUT, |watch| Ok(watch.check_commands())),
             Step::Await(pattern) => return self.await_event(pattern),
             Step::Repair => self.repair()?,
             Step::Check | Step::CheckAll => watch.insist(|watch| calm::check(watch, step == Step::CheckAll))?,
+            Step::AwaitHealth(_) => {
+                watch.insist(calm::check_health)?;
+                watch.judge()?.record_health();
+            }
+            Step::BusyUsers => self.start_users()?,
+            Step::Recover => self.end_faults()?,
             Step::Settle => match calm::settle(watch)? {
                 Ok(status) => self.report_failures(&status)?,
                 Err(flaw) => return Ok(Err(flaw)),
@@ -349,6 +348,31 @@ impl Run<'_> {
             }
         }
         self.watch.insist(calm::repair)
+    }
+
+    /// Makes the users busy. Each member's user changes an attribute, until the member loses its power or the faults end.
+    fn start_users(&mut self) -> Result<()> {
+        self.watch.has_busy_users = true;
+        for host in self.watch.members() {
+            let changes = r#"while [ -e "$SHARED/busy" ]; do attrd_updater --name colour --update "$(date +%s)" || :; sleep 5; done"#;
+            self.watch.query(host, &format!(r#"touch "$SHARED/busy"; ({changes}) >/dev/null 2>&1 &"#))?;
+        }
+        Ok(())
+    }
+
+    /// Ends all faults of hosts and of the network.
+    fn end_faults(&mut self) -> Result<()> {
+        let watch = &mut self.watch;
+        let _ignored = fs::remove_file(watch.hosts.directory.join("busy")); // the users may not be busy
+        watch.heal();
+        for &host in self.scenario.hosts() {
+            watch.query(host, "pkill -CONT '^corosync'")?;
+            if watch.state(host) == State::Off {
+                watch.boot(host, Disk::Kept)?;
+            }
+        }
+        // A daemon that has just been killed, or asked to stop, may not have ended yet.
+        watch.insist(calm::repair)
     }
 
     /// Sends a signal to a daemon. Returns whether it runs.

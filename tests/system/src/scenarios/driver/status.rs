@@ -1,7 +1,7 @@
 //! What a cluster says about itself in the XML of `crm_mon`, and in a transition graph that may follow it.
 
 use quick_xml::{Reader, events::Event};
-use scenario::{Host, Resource, Role, Snapshot};
+use scenario::{Configuration, Host, Role, Snapshot};
 use std::collections::BTreeSet;
 
 #[derive(Debug, Default)]
@@ -13,13 +13,13 @@ pub(super) struct Status {
     pub(super) failures: BTreeSet<String>,
     /// Nodes, each with its own state or with a resource that is active there.
     pub(super) shown: BTreeSet<(String, String)>,
-    /// What the judge needs of the model cluster.
+    /// What the judge needs.
     pub(super) snapshot: Snapshot,
 }
 
 impl Status {
     /// Returns `None` if the text is not XML.
-    pub(super) fn parse(xml: &str) -> Option<Status> {
+    pub(super) fn parse(xml: &str, configuration: &Configuration) -> Option<Status> {
         let mut reader = Reader::from_str(xml);
         let mut status = Status::default();
         let [mut id, mut role] = [String::new(), String::new()];
@@ -47,7 +47,7 @@ impl Status {
                 "node" if !value("cached").is_empty() => {
                     status.shown.insert((value("name"), format!("{id} {role}")));
                     let role = if matches!(&*role, "Promoted" | "Master") { Role::Promoted } else { Role::Started };
-                    snapshot.roles.extend(Resource::named(&id).zip(host).map(|place| (place, role)));
+                    snapshot.roles.extend(configuration.resource(&id).zip(host).map(|place| (place, role)));
                 }
                 "node" => {
                     let states = ["online", "standby", "unclean", "pending"].into_iter();
@@ -60,7 +60,7 @@ impl Status {
                         hosts.extend(host);
                     }
                 }
-                "ban" => snapshot.bans.extend(scenario::banned_by(&value("id"))),
+                "ban" => snapshot.bans.extend(configuration.banned_by(&value("id"))),
                 name @ ("action_set" | "inputs") => is_input = name == "inputs",
                 "rsc_op" | "crm_event" if !is_input => {
                     snapshot.actions.push(format!("{} on {}", value("operation_key"), value("on_node")));
@@ -74,9 +74,11 @@ impl Status {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use scenario::{Resource, Scenario};
 
     #[test]
     fn a_snapshot_has_online_nodes_the_agents_resources_and_real_actions() {
+        let scenario = Scenario::parse("test".as_ref(), "resources store\ncheck").unwrap();
         let snapshot = Status::parse(
             "<pacemaker-result><nodes><node name='n1' online='true' pending='false' unclean='false'/>
              <node name='n2' online='true' pending='true' unclean='false'/></nodes><resources>
@@ -85,6 +87,7 @@ mod tests {
              <transition_graph><synapse><action_set><rsc_op operation_key='spare_start_0' on_node='n1'/></action_set>
              <inputs><trigger><rsc_op operation_key='spare_stop_0' on_node='n2'/></trigger></inputs></synapse>
              <synapse><action_set><pseudo_event operation_key='stores_start_0'/></action_set></synapse></transition_graph>",
+            &scenario.configuration,
         )
         .expect("valid XML").snapshot;
         assert_eq!(snapshot.online, [Host(0)].into());

@@ -6,7 +6,7 @@ use super::{
     hosts::{Hosts, Result},
     timeline::{Timeline, events},
 };
-use scenario::{Action, Host, Judge, Resource, Role, Rule, Scenario};
+use scenario::{Action, Flaw, Host, Judge, Role, Rule, Scenario, Step, Verdict};
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs::{self, File},
@@ -29,7 +29,6 @@ pub(super) const TIMEOUT: Duration = Duration::from_secs(170);
 
 /// A result, or what keeps a step from ending.
 pub(super) type Attempt<T = ()> = std::result::Result<T, String>;
-type Verdict = std::result::Result<(), (Rule, String)>;
 
 /// The state of a host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,13 +61,13 @@ impl State {
 }
 
 /// Returns the message for a violation.
-pub(super) fn describe((rule, how): (Rule, String)) -> String {
+pub(super) fn describe((rule, how): Flaw) -> String {
     format!("{rule:?}: {how}")
 }
 
-/// Passes an agent's event to the judge, who knows only the model's resources.
+/// Passes an agent's event to the judge, unless that does not know its resource.
 fn judge_event(judge: &mut Judge, host: Host, words: &[&str]) -> Verdict {
-    let resource = words.get(1).and_then(|id| Resource::named(id));
+    let resource = words.get(1).and_then(|id| judge.configuration().resource(id));
     let action = words.get(2).and_then(|name| Action::named(name));
 
     match (words, resource, action) {
@@ -83,7 +82,8 @@ fn judge_event(judge: &mut Judge, host: Host, words: &[&str]) -> Verdict {
         (["monitor", _, interval], Some(resource), _) => {
             judge.record_monitor(host, resource, Duration::from_millis(interval.parse().unwrap_or(0)));
         }
-        (["attempt", _, outlet], ..) => judge.check_outlet(outlet).map(drop)?,
+        (["attempt", target, outlet], ..) => judge.check_outlet(outlet, target).map(drop)?,
+        (["attempt", target], ..) => judge.check_outlet("", target).map(drop)?,
         (["fenced", "from", "disks"], ..) => judge.record_cut_off(host),
         (["unfence", _, outlet, "storage"], ..) => {
             let target = Host::at_outlet(outlet);
@@ -108,7 +108,7 @@ struct Running {
 pub(super) struct Watch<'a> {
     pub(super) scenario: &'a Scenario,
     pub(super) timeline: Timeline,
-    /// Only the model cluster has one.
+    /// A script has none.
     judge: Option<Judge>,
     states: BTreeMap<Host, State>,
     /// The hosts that are cut off from the others.
@@ -116,6 +116,8 @@ pub(super) struct Watch<'a> {
     /// The hosts that were fenced from their disks since they booted.
     diskless: BTreeSet<Host>,
     commands: Vec<Running>,
+    /// Whether users start Pacemaker again where it has stopped as requested.
+    pub(super) has_busy_users: bool,
     pub(super) hosts: Hosts<'a>,
 }
 
@@ -129,18 +131,19 @@ impl<'a> Watch<'a> {
         Ok(Watch {
             scenario,
             timeline: Timeline::follow(hosts.directory)?,
-            judge: scenario.is_model().then_some(judge),
+            judge: (!scenario.is_script()).then_some(judge),
             states: BTreeMap::new(),
             split: BTreeSet::new(),
             diskless: BTreeSet::new(),
             commands: Vec::new(),
+            has_busy_users: false,
             hosts,
         })
     }
 
     /// Returns the judge, for a step that needs one.
     pub(super) fn judge(&mut self) -> Result<&mut Judge> {
-        Ok(self.judge.as_mut().ok_or("this step needs the model cluster")?)
+        Ok(self.judge.as_mut().ok_or("a script has no judge")?)
     }
 
     /// Tells the judge something, if there is one.
@@ -216,14 +219,14 @@ impl<'a> Watch<'a> {
         self.check(|judge| judge_event(judge, host, words))
     }
 
-    /// Records that a host has lost its power, as an event of this kind. In the model cluster it boots later, unless a step keeps it off.
+    /// Records that a host has lost its power, as an event of this kind. It boots later, unless a step or a script keeps it off.
     fn record_power_loss(&mut self, host: Host, kind: &str) -> Result<()> {
         self.record(|judge| judge.record_power_loss(host));
         if self.state(host) != State::Off {
             self.timeline.report(host.name(), kind)?;
             self.set_state(
                 host,
-                if self.scenario.is_model() { State::Booting(Instant::now() + BOOT_TIME) } else { State::Off },
+                if self.scenario.is_script() { State::Off } else { State::Booting(Instant::now() + BOOT_TIME) },
             );
         }
         Ok(())
@@ -241,6 +244,12 @@ impl<'a> Watch<'a> {
         self.cut_power(host, "down")?;
         self.set_state(host, State::Off);
         Ok(())
+    }
+
+    /// Ends all faults of the network.
+    pub(super) fn heal(&mut self) {
+        self.hosts.cluster.lan().heal_all();
+        self.split.clear();
     }
 
     /// Does something to a host. A failure is accepted if that has no power, because it can be fenced at any time.
@@ -351,6 +360,12 @@ impl<'a> Watch<'a> {
                 self.check(|judge| judge.check_fence_success(target))?;
             }
         }
+        for &host in self.scenario.hosts() {
+            if self.has_busy_users && self.state(host) == State::Stopped {
+                self.record(|judge| judge.record_step(Step::Start(host)));
+                self.restart_stopped(host)?;
+            }
+        }
         for host in gone {
             match self.state(host) {
                 State::Booting(time) if Instant::now() >= time => self.boot(host, Disk::Kept)?,
@@ -398,7 +413,7 @@ impl<'a> Watch<'a> {
         }
     }
 
-    /// Repeats an attempt in the model cluster. After the judge's timeout, its flaw is a violation.
+    /// Repeats an attempt. After the judge's timeout, its flaw is a violation.
     pub(super) fn insist(&mut self, mut attempt: impl FnMut(&mut Self) -> Result<Attempt>) -> Result<()> {
         let timeout = self.judge()?.step_timeout();
         // The tools are expensive, so they get a longer pause.
