@@ -9,6 +9,9 @@ const CHILD_PROGRAM: &str = "child program";
 /// The reason for unit tests that `components/private` runs and counts.
 const AS_ROOT: &str = "needs root or upstream";
 
+/// The reason for the longer variants that `test/slow` runs and counts.
+const FURTHER_SEEDS: &str = "further seeds";
+
 /// The results of a test program.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Counts {
@@ -65,7 +68,7 @@ fn skip_reasons(output: &str) -> impl Iterator<Item = &str> {
 fn ignored_test(line: &str) -> Option<String> {
     let (test, reason) = line.strip_prefix("test ")?.split_once(" ... ignored")?;
     let (test, reason) = (test.trim_end(), reason.strip_prefix([',', ' ']).map_or("ignored", str::trim));
-    (![CHILD_PROGRAM, AS_ROOT].contains(&reason)).then(|| format!("{test}: {reason}"))
+    (![CHILD_PROGRAM, AS_ROOT, FURTHER_SEEDS].contains(&reason)).then(|| format!("{test}: {reason}"))
 }
 
 /// Returns the number before a word, as in `ok. 12 passed; 0 failed; ...`. Returns 0 if there is none.

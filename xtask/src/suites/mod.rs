@@ -38,9 +38,14 @@ pub fn run(name: &str) -> Result<()> {
 
     let mut runner = Runner::new(Set::named(name))?;
     runner.leave_out(&mut chosen)?;
-    let programs = runner.prepare(&chosen)?;
-    for paragraph in chosen.chunk_by(|one, next| one.part.paragraph == next.part.paragraph) {
-        runner.run_side_by_side(paragraph, &programs, chosen.len() == 1);
+
+    // The parts at the top need no test program, so their results need not wait for the long build.
+    let is_early = |chosen: &&Chosen| chosen.part.paragraph == list::all()[0].paragraph;
+    for parts in <[_; 2]>::from(chosen.split_at(chosen.iter().take_while(is_early).count())) {
+        let programs = runner.prepare(parts)?;
+        for paragraph in parts.chunk_by(|one, next| one.part.paragraph == next.part.paragraph) {
+            runner.run_side_by_side(paragraph, &programs, chosen.len() == 1);
+        }
     }
     runner.conclude(begin)
 }

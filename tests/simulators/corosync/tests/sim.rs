@@ -2,21 +2,20 @@
 //! seed that violates a guarantee prints a report and the command that repeats it.
 
 use corosync_sim::{Mutation, Plan, SECOND, VARIED_FROM, Violation, figures, run, run_twice, sick};
+use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc;
 
-/// Number of seeds.
-const SEEDS: u64 = 200;
-/// Number of seeds on sick networks.
-const SICK_SEEDS: u64 = 200;
+/// Number of seeds, on healthy and on sick networks. The module `slow` has further ones.
+const SEEDS: u64 = 40;
 /// Every so many seeds one is run twice.
 const TWICE_INTERVAL: u64 = 10;
 /// Number of seeds within which each injected bug must be detected.
 const BUG_SEEDS: u64 = 120;
 
-/// Calls `job` for each number below `count`, on all processors. Returns the results in any order.
-fn run_in_parallel<T: Send>(count: u64, job: impl Fn(u64) -> T + Sync) -> Vec<T> {
-    let (next, (sender, results)) = (AtomicU64::new(0), mpsc::channel());
+/// Calls `job` for each number, on all processors. Returns the results in any order.
+fn run_in_parallel<T: Send>(numbers: Range<u64>, job: impl Fn(u64) -> T + Sync) -> Vec<T> {
+    let (next, (sender, results)) = (AtomicU64::new(numbers.start), mpsc::channel());
     let workers = std::thread::available_parallelism().map_or(1, usize::from);
     std::thread::scope(|scope| {
         for _ in 0..workers {
@@ -24,7 +23,7 @@ fn run_in_parallel<T: Send>(count: u64, job: impl Fn(u64) -> T + Sync) -> Vec<T>
             scope.spawn(move || {
                 loop {
                     let number = next.fetch_add(1, Ordering::Relaxed);
-                    if number >= count || sender.send(job(number)).is_err() {
+                    if number >= numbers.end || sender.send(job(number)).is_err() {
                         return;
                     }
                 }
@@ -43,7 +42,12 @@ fn assert_no_violations(violations: impl Iterator<Item = Box<Violation>>) {
 
 #[test]
 fn every_guarantee_holds() {
-    let outcomes = run_in_parallel(SEEDS, |number| match number % TWICE_INTERVAL {
+    assert_guarantees(0..SEEDS);
+}
+
+/// Runs seeds. They must violate nothing, and must have enough messages and rings to prove something.
+fn assert_guarantees(seeds: Range<u64>) {
+    let outcomes = run_in_parallel(seeds, |number| match number % TWICE_INTERVAL {
         0 => run_twice(VARIED_FROM + number),
         _ => run(Plan::new(VARIED_FROM + number), None, false),
     });
@@ -57,7 +61,7 @@ fn every_guarantee_holds() {
 
 #[test]
 fn every_rule_holds_on_sick_networks() {
-    let mut outcomes = run_in_parallel(SICK_SEEDS, |seed| sick::run_seed(sick::SEQUELS_FROM + seed, false));
+    let mut outcomes = run_in_parallel(0..SEEDS, |seed| sick::run_seed(sick::SEQUELS_FROM + seed, false));
     let fixed = [
         91,        // with short timers, the usual pauses between frames ended each backoff
         523,       // after a pause, a node went on with an old token
@@ -101,7 +105,7 @@ fn fixed_seeds_still_pass() {
 #[test]
 fn every_injected_bug_is_detected() {
     let missed: Vec<String> =
-        run_in_parallel(Mutation::ALL.len() as u64, |number| check_detection(Mutation::ALL[number as usize]))
+        run_in_parallel(0..Mutation::ALL.len() as u64, |number| check_detection(Mutation::ALL[number as usize]))
             .into_iter()
             .filter_map(Result::err)
             .collect();
@@ -140,4 +144,23 @@ fn rings_of_32_hosts_form_again_after_a_split() {
 fn hosts_that_announce_their_end_are_not_waited_for() {
     let cost = figures::measure_clean_stop(3).expect("the ring of two is there");
     assert!(cost.time < SECOND, "{cost:?}: as slow as a lost token");
+}
+
+/// `make test ONLY=slow` runs these.
+mod slow {
+    use super::{SEEDS, assert_guarantees, assert_no_violations, run_in_parallel};
+    use corosync_sim::sick;
+
+    #[test]
+    #[ignore = "further seeds"]
+    fn every_guarantee_holds() {
+        assert_guarantees(SEEDS..200);
+    }
+
+    #[test]
+    #[ignore = "further seeds"]
+    fn every_rule_holds_on_sick_networks() {
+        let outcomes = run_in_parallel(SEEDS..200, |seed| sick::run_seed(sick::SEQUELS_FROM + seed, false));
+        assert_no_violations(outcomes.into_iter().filter_map(Result::err));
+    }
 }

@@ -1,25 +1,23 @@
 //! Runs whole clusters with faults (`make sim` runs many more), and checks that the judge notices bugs.
 
 use pacemaker_sim::{
-    Kind, Mutation, Outcome, UPGRADE_WITH_FAULTS, Violation, moments::Selection, run, run_file, run_twice, shrink,
+    Kind, Mutation, Outcome, UPGRADE_WITH_FAULTS, moments::Selection, run, run_file, run_twice, shrink,
 };
-use scenario::{Rule, Scenario, Step, Story, files_in};
+use scenario::{Rule, Scenario, Step, files_in};
 use std::{
     path::Path,
     sync::atomic::{AtomicUsize, Ordering},
     thread,
 };
 
-/// Number of seeds.
-const SEEDS: u64 = 40;
+/// Number of seeds. The module `slow` has further ones, also for the next constants.
+const SEEDS: u64 = 8;
 /// Number of seeds with an administrator, which take longer.
-const SCENARIOS: usize = 6;
+const SCENARIOS: u64 = 1;
 /// Number of seeds with different releases.
-const UPGRADES: u64 = 8;
+const UPGRADES: u64 = 2;
 /// Number of seeds with a story and two disturbances.
-const STORY_SEEDS: usize = 20;
-/// One in this many cases of each story is played.
-const MOMENT_SAMPLE: usize = 400;
+const STORY_SEEDS: u64 = 4;
 /// The cases of `make sim ONLY=fault-points` that have failed in the past.
 const FAILED_MOMENTS: &str = include_str!("failed-moments.txt");
 /// Number of seeds within which each bug must be noticed.
@@ -53,18 +51,18 @@ fn run_in_parallel<T: Send>(count: usize, job: impl Fn(usize) -> T + Sync) -> Ve
 
 #[test]
 fn every_guarantee_holds_in_whole_clusters() {
-    assert_guarantees(&(0..SEEDS).collect::<Vec<u64>>(), Kind::Faults);
+    assert_eventful(&run_seeds(0..SEEDS, Kind::Faults));
 }
 
 #[test]
 fn every_guarantee_holds_on_the_model_of_corosync() {
-    assert_guarantees(&(0..SEEDS).collect::<Vec<u64>>(), Kind::Model);
+    assert_eventful(&run_seeds(0..SEEDS, Kind::Model));
     assert_no_violation(&run_stored("model", Kind::Model));
 }
 
 #[test]
 fn every_guarantee_holds_during_and_after_a_rolling_upgrade() {
-    assert_guarantees(&(0..UPGRADES).map(|number| number * UPGRADE_WITH_FAULTS).collect::<Vec<u64>>(), Kind::Upgrade);
+    assert_eventful(&run_seeds((0..UPGRADES).map(|number| number * UPGRADE_WITH_FAULTS), Kind::Upgrade));
 }
 
 #[test]
@@ -79,25 +77,57 @@ fn the_check_predicts_what_the_loss_of_a_node_leaves_down() {
 
 #[test]
 fn every_guarantee_holds_in_stories_with_two_disturbances() {
-    let seeds: Vec<u64> = (0..).take(STORY_SEEDS).chain(FIXED_STORIES).collect();
-    let results = run_in_parallel(seeds.len(), |number| run(seeds[number], Kind::Moments, None, false));
-    assert_no_violation(&results);
+    assert_no_violation(&run_seeds((0..STORY_SEEDS).chain(FIXED_STORIES), Kind::Moments));
 }
 
 #[test]
 fn the_safeguards_add_no_harm_with_at_most_one_fault() {
-    let seeds: Vec<u64> = (0..).take(STORY_SEEDS).collect();
-    let results = run_in_parallel(seeds.len(), |number| run(seeds[number], Kind::Safeguards, None, false));
-    assert_no_violation(&results);
-
+    assert_no_violation(&run_seeds(0..STORY_SEEDS, Kind::Safeguards));
     assert_no_violation(&run_stored("safeguards", Kind::Safeguards));
 }
 
 #[test]
-fn every_guarantee_holds_in_a_sample_of_each_story_and_at_moments_that_have_failed() {
-    let samples = Story::NAMES.map(|story| Selection::new(&format!("{story}/clean"), MOMENT_SAMPLE));
+fn every_guarantee_holds_at_moments_that_have_failed() {
     let failed = FAILED_MOMENTS.lines().filter_map(|line| line.split_whitespace().next().filter(|name| *name != "#"));
-    let selections: Vec<Selection> = samples.into_iter().chain(failed.map(|name| Selection::new(name, 1))).collect();
+    assert_moments(&failed.map(|name| Selection::new(name, 1)).collect::<Vec<_>>());
+}
+
+/// `make test ONLY=slow` runs these.
+mod slow {
+    use super::{
+        SCENARIOS, SEEDS, STORY_SEEDS, UPGRADES, assert_eventful, assert_moments, assert_no_violation, run_seeds,
+    };
+    use pacemaker_sim::{Kind, UPGRADE_WITH_FAULTS, moments::Selection};
+    use scenario::Story;
+
+    /// One in this many cases of each story is played.
+    const MOMENT_SAMPLE: usize = 400;
+
+    #[test]
+    #[ignore = "further seeds"]
+    fn every_guarantee_holds_with_faults_and_upgrades() {
+        assert_eventful(&run_seeds(SEEDS..40, Kind::Faults));
+        assert_eventful(&run_seeds(SEEDS..40, Kind::Model));
+        assert_eventful(&run_seeds((UPGRADES..8).map(|number| number * UPGRADE_WITH_FAULTS), Kind::Upgrade));
+    }
+
+    #[test]
+    #[ignore = "further seeds"]
+    fn every_guarantee_holds_with_an_administrator_and_in_stories() {
+        assert_no_violation(&run_seeds(SCENARIOS..6, Kind::Administration));
+        assert_no_violation(&run_seeds(SCENARIOS..6, Kind::Forecast));
+        assert_no_violation(&run_seeds(STORY_SEEDS..20, Kind::Moments));
+        assert_no_violation(&run_seeds(STORY_SEEDS..20, Kind::Safeguards));
+    }
+
+    #[test]
+    #[ignore = "further seeds"]
+    fn every_guarantee_holds_in_a_sample_of_each_story() {
+        assert_moments(&Story::NAMES.map(|story| Selection::new(&format!("{story}/clean"), MOMENT_SAMPLE)));
+    }
+}
+
+fn assert_moments(selections: &[Selection]) {
     let results = run_in_parallel(selections.len(), |number| {
         let selection = &selections[number];
         let results: Vec<_> = selection.plots().into_iter().flat_map(|plot| selection.run(plot, false)).collect();
@@ -113,19 +143,9 @@ fn assert_no_violation(results: &[Result<Outcome, impl ToString>]) {
     assert!(violations.is_empty(), "{}", violations.join("\n"));
 }
 
-/// Runs seeds. They must violate nothing, and must start resources and fence nodes often enough to prove something.
-fn assert_guarantees(seeds: &[u64], kind: Kind) {
-    let results = run_in_parallel(seeds.len(), |number| run_seed(seeds[number], kind));
-    assert_eventful(&results);
-}
-
-/// Does the same with some seeds, and with the scenarios in a directory, which have violated a guarantee in the past.
+/// Runs some seeds, and the scenarios in a directory, which have violated a guarantee in the past.
 fn assert_scenarios(directory: &str, kind: Kind) {
-    let mut results = run_stored(directory, kind);
-    results.extend(run_in_parallel(SCENARIOS, |seed| {
-        run_seed(seed as u64, kind).map_err(|violation| violation.to_string())
-    }));
-    assert_eventful(&results);
+    assert_eventful(&[run_stored(directory, kind), run_seeds(0..SCENARIOS, kind)].concat());
 }
 
 /// Runs each scenario file in a directory beside this file.
@@ -134,10 +154,17 @@ fn run_stored(directory: &str, kind: Kind) -> Vec<Result<Outcome, String>> {
     run_in_parallel(files.len(), |number| run_file(&files[number], kind, false))
 }
 
-fn run_seed(seed: u64, kind: Kind) -> Result<Outcome, Violation> {
-    if seed.is_multiple_of(20) { run_twice(seed, kind) } else { run(seed, kind, None, false) }
+/// Runs seeds on all processors, and a few of them twice.
+fn run_seeds(seeds: impl IntoIterator<Item = u64>, kind: Kind) -> Vec<Result<Outcome, String>> {
+    let seeds = Vec::from_iter(seeds);
+    run_in_parallel(seeds.len(), |number| {
+        let seed = seeds[number];
+        let result = if seed.is_multiple_of(20) { run_twice(seed, kind) } else { run(seed, kind, None, false) };
+        result.map_err(|violation| violation.to_string())
+    })
 }
 
+/// The runs must violate nothing, and must start resources and fence nodes often enough to prove something.
 fn assert_eventful(results: &[Result<Outcome, impl ToString>]) {
     assert_no_violation(results);
     let starts: usize = results.iter().flatten().map(|outcome| outcome.starts).sum();
