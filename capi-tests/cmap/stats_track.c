@@ -15,8 +15,9 @@ static void print_kind(cmap_handle_t handle, cmap_track_handle_t tracker, int32_
 
 int main(void)
 {
-	cmap_handle_t stats = 0, other;
+	cmap_handle_t stats = 0, other, third;
 	cmap_track_handle_t tracker;
+	int fd = -1;
 
 	T(cmap_initialize_map(&stats, CMAP_MAP_STATS));
 	T(cmap_track_add(stats, "stats.ipcs.", CMAP_TRACK_ADD | CMAP_TRACK_DELETE | CMAP_TRACK_PREFIX, print_kind, "clients",
@@ -31,10 +32,17 @@ int main(void)
 
 	/* the daemon checks this value every 1.5 seconds */
 	T(cmap_track_add(stats, "stats.ipcs.global.active", CMAP_TRACK_MODIFY, print_kind, "value", &tracker));
+	T(cmap_fd_get(stats, &fd));
 	other = open_map();
+	t_readable(fd, 10000);
 	T(cmap_dispatch(stats, CS_DISPATCH_ALL));
-	t_sleep(2000);
+
+	/* it has just done so, and thus does not report the next change at once */
+	third = open_map();
 	T(cmap_dispatch(stats, CS_DISPATCH_ALL));
+	t_readable(fd, 10000);
+	T(cmap_dispatch(stats, CS_DISPATCH_ALL));
+	T(cmap_finalize(third));
 	T(cmap_finalize(other));
 	T(cmap_finalize(stats));
 	return T_END();
