@@ -5,18 +5,21 @@
 //! The module `pacemaker` serves only pacemaker's libraries. A build of the whole workspace compiles it for corosync's, too, but
 //! the linker leaves it out there, with the libraries that it needs.
 
+mod arguments;
 mod boundary;
 mod dispatch;
 mod entry;
 mod handle_state;
 mod handles;
 mod memory;
+mod object;
 #[cfg(feature = "pacemaker")]
 pub mod pacemaker;
 mod pointers;
 mod ring;
 mod thread;
 
+pub use arguments::{In, InOut, Out, Text, write_optional};
 pub use boundary::{call, is_unwinding, protect};
 pub use capi_entry::{entry, symbol_version};
 pub use dispatch::{Events, Frame, Lists, dispatch};
@@ -24,6 +27,7 @@ pub use entry::{guard, guarded};
 pub use handle_state::HandleState;
 pub use handles::Handles;
 pub use memory::check_memory;
+pub use object::{Backlink, Handle, Object};
 pub use pointers::{bytes, c_str, input, output, set, set_required, set_with};
 pub use ring::CRingId;
 pub use sys_lock::{Guard, Lock, Spare, Turn, Turns};

@@ -5,6 +5,7 @@
 //! the reference's libraries use, too.
 
 mod action;
+mod containers;
 mod convert;
 mod entry;
 mod ipc;
@@ -19,6 +20,7 @@ mod watch;
 pub use crate::{c_callback, call, guarded, is_unwinding, log, optional_function};
 pub use action::{ActionCallback, ActionResult, CText, ServiceAction};
 pub use capi_entry::entry;
+pub use containers::{List, SinglyLinked, Table};
 pub use convert::{c_string, c_text, formatted, malloc_bytes, malloc_formatted, malloc_text, parse, text};
 pub use core_ipc::{Flags as IpcFlags, HEADER_SIZE};
 pub use core_messages::results;
