@@ -17,6 +17,8 @@ const FINAL_TURNS: usize = 200;
 /// Time that a node of a pair needs to boot. The daemons have no common clock, so they know the ages of their states only to within
 /// the delays of a merge, and the simulated clock stands still between most steps.
 const BOOT_TIME: Time = 3 * SECOND;
+/// The chance in each step that a late node notices its new ring. The others need some hundred steps for a round and a grant.
+const LATE_END_PERMILLE: u32 = 1;
 
 /// A bug between the programs and the daemons, or below these, which the judge must notice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,6 +48,8 @@ struct Run {
     nodes: usize,
     /// The nodes whose present daemon has acknowledged something.
     served: BTreeSet<usize>,
+    /// The node whose Corosync is late in noticing a new ring. Its timers go on, and its programs keep their locks.
+    late: Option<usize>,
     programs: Vec<Program>,
     judge: Judge,
     random: Random,
@@ -72,6 +76,7 @@ pub fn run(seed: u64, flaw: Option<Flaw>, is_traced: bool) -> Result<Counts, Vio
         network,
         nodes,
         served: BTreeSet::new(),
+        late: None,
         programs: Vec::new(),
         judge: Judge::default(),
         random,
@@ -100,17 +105,23 @@ impl Run {
         let program = self.random.below(PROGRAMS as u64) as usize;
         let is_running = self.network.is_running(node);
         let is_in_round = is_running && !self.network.server(node).is_synchronized();
+        if self.late.is_some() && self.random.permille(LATE_END_PERMILLE) {
+            self.late = None;
+        }
+
         match self.random.below(1000) {
             0..4 if self.nodes == 2 => self.continue_reboot(node)?,
             0 => self.fault(node, is_in_round)?,
             1..4 if is_in_round || !is_running => self.fault(node, is_in_round)?,
             4..8 if program < self.programs.len() => self.kill(program)?,
             8..20 => self.network.advance(SECOND / 5),
+            20..90 | 250.. if self.late == Some(node) => {}
             20..90 => self.network.deliver_quorum(node),
             90..250 if program < self.programs.len() => {
                 self.read_answer(program)?;
                 // holders take their time, so that faults and rivals meet them
-                if self.programs[program].lock.is_none() || self.random.permille(150) {
+                let Program { client, lock, .. } = &self.programs[program];
+                if lock.is_none() || (self.late != Some(client.node) && self.random.permille(150)) {
                     self.turn(program)?;
                 }
             }
@@ -181,6 +192,10 @@ impl Run {
                 let sides: Vec<u64> = (0..self.nodes).map(|_| self.random.below(parts)).collect();
                 self.trace(format_args!("sides {sides:?}"));
                 self.network.regroup(&sides, self.random.choose(&[0, 1, 9]));
+
+                // A holder that noticed the split at once would give up its lock before the others could grant it again.
+                let holder = self.programs.iter().find(|program| program.lock.is_some());
+                self.late = holder.map(|program| program.client.node);
                 if is_in_round { "new rings in a round" } else { "other new rings" }
             }
         };
@@ -188,16 +203,21 @@ impl Run {
         Ok(())
     }
 
-    /// Lets a program read its answer, if that has come.
+    /// Lets a program read what has come: its answer, and then the end of its session.
     fn read_answer(&mut self, index: usize) -> Result<(), Violation> {
+        self.learn_from_answer(index)?;
+
         let program = &mut self.programs[index];
         if self.network.is_revoked(program.client) {
             program.script.clear();
             program.call = None;
             *self.counts.entry("revoked locks").or_default() += 1;
         }
+        Ok(())
+    }
 
-        let Some((call, purpose)) = program.call else { return Ok(()) };
+    fn learn_from_answer(&mut self, index: usize) -> Result<(), Violation> {
+        let Some((call, purpose)) = self.programs[index].call else { return Ok(()) };
         let Some((outcome, place)) = self.network.take_answer(call) else { return Ok(()) };
         self.trace(format_args!("{:?} {purpose:?}: {outcome:?} at {place:?}", self.programs[index].client));
         self.programs[index].call = None;

@@ -214,10 +214,10 @@ const AIS_TRAPS: [Trap; 8] = [
         wrong: "",
     },
     Trap {
-        name: "a lost node's lock is granted before quorum is known",
-        file: "../ais/engine/src/services/state.rs",
-        place: "«locks.suspend()»;",
-        wrong: "",
+        name: "a lost node's lock is granted while its holder may be at work",
+        file: "../ais/engine/src/round.rs",
+        place: "keeps_lost_locks: «is_complete»,",
+        wrong: "false",
     },
     Trap {
         name: "a lock is granted while shared ones are left",
