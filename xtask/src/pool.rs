@@ -31,6 +31,13 @@ pub fn run<T: Send, R: Send>(items: Vec<T>, width: usize, work: impl Fn(T) -> R 
     });
 }
 
+/// Calls `work` with each item, on all processors. Returns the results in any order.
+pub fn map<T: Send, R: Send>(items: impl IntoIterator<Item = T>, work: impl Fn(T) -> R + Sync) -> Vec<R> {
+    let mut results = Vec::new();
+    run(Vec::from_iter(items), processors(), work, |result| results.push(result));
+    results
+}
+
 #[cfg(test)]
 mod tests {
     use super::run;

@@ -40,8 +40,9 @@ pub fn run(name: &str) -> Result<()> {
     runner.leave_out(&mut chosen)?;
 
     // The parts at the top need no test program, so their results need not wait for the long build.
-    let is_early = |chosen: &&Chosen| chosen.part.paragraph == list::all()[0].paragraph;
-    for parts in <[_; 2]>::from(chosen.split_at(chosen.iter().take_while(is_early).count())) {
+    let top = list::all()[0].paragraph;
+    let (early, later) = chosen.split_at(chosen.partition_point(|chosen| chosen.part.paragraph == top));
+    for parts in [early, later] {
         let programs = runner.prepare(parts)?;
         for paragraph in parts.chunk_by(|one, next| one.part.paragraph == next.part.paragraph) {
             runner.run_side_by_side(paragraph, &programs, chosen.len() == 1);

@@ -3,8 +3,7 @@
 
 use corosync_sim::{Mutation, Plan, SECOND, VARIED_FROM, Violation, figures, run, run_twice, sick};
 use std::ops::Range;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::mpsc;
+use xtask::pool;
 
 /// Number of seeds, on healthy and on sick networks. The module `slow` has further ones.
 const SEEDS: u64 = 40;
@@ -12,27 +11,6 @@ const SEEDS: u64 = 40;
 const TWICE_INTERVAL: u64 = 10;
 /// Number of seeds within which each injected bug must be detected.
 const BUG_SEEDS: u64 = 120;
-
-/// Calls `job` for each number, on all processors. Returns the results in any order.
-fn run_in_parallel<T: Send>(numbers: Range<u64>, job: impl Fn(u64) -> T + Sync) -> Vec<T> {
-    let (next, (sender, results)) = (AtomicU64::new(numbers.start), mpsc::channel());
-    let workers = std::thread::available_parallelism().map_or(1, usize::from);
-    std::thread::scope(|scope| {
-        for _ in 0..workers {
-            let (sender, next, job) = (sender.clone(), &next, &job);
-            scope.spawn(move || {
-                loop {
-                    let number = next.fetch_add(1, Ordering::Relaxed);
-                    if number >= numbers.end || sender.send(job(number)).is_err() {
-                        return;
-                    }
-                }
-            });
-        }
-    });
-    drop(sender);
-    results.into_iter().collect()
-}
 
 /// Panics with the full report of each violation, if there are any.
 fn assert_no_violations(violations: impl Iterator<Item = Box<Violation>>) {
@@ -47,7 +25,7 @@ fn every_guarantee_holds() {
 
 /// Runs seeds. They must violate nothing, and must have enough messages and rings to prove something.
 fn assert_guarantees(seeds: Range<u64>) {
-    let outcomes = run_in_parallel(seeds, |number| match number % TWICE_INTERVAL {
+    let outcomes = pool::map(seeds, |number| match number % TWICE_INTERVAL {
         0 => run_twice(VARIED_FROM + number),
         _ => run(Plan::new(VARIED_FROM + number), None, false),
     });
@@ -61,7 +39,6 @@ fn assert_guarantees(seeds: Range<u64>) {
 
 #[test]
 fn every_rule_holds_on_sick_networks() {
-    let mut outcomes = run_in_parallel(0..SEEDS, |seed| sick::run_seed(sick::SEQUELS_FROM + seed, false));
     let fixed = [
         91,        // with short timers, the usual pauses between frames ended each backoff
         523,       // after a pause, a node went on with an old token
@@ -77,7 +54,11 @@ fn every_rule_holds_on_sick_networks() {
         1_002_240, // attempts to join that failed at once started no backoff, and never ended
         7_000_963, // a mute representative ignored the accusations during its commit, and kept its quorum
     ];
-    outcomes.extend(fixed.map(|seed| sick::run_seed(seed, false)));
+    assert_rules_on_sick_networks((0..SEEDS).map(|number| sick::SEQUELS_FROM + number).chain(fixed));
+}
+
+fn assert_rules_on_sick_networks(seeds: impl Iterator<Item = u64>) {
+    let outcomes = pool::map(seeds, |seed| sick::run_seed(seed, false));
     assert_no_violations(outcomes.into_iter().filter_map(Result::err));
 }
 
@@ -104,11 +85,7 @@ fn fixed_seeds_still_pass() {
 /// Each bug must be detected by its own checker.
 #[test]
 fn every_injected_bug_is_detected() {
-    let missed: Vec<String> =
-        run_in_parallel(0..Mutation::ALL.len() as u64, |number| check_detection(Mutation::ALL[number as usize]))
-            .into_iter()
-            .filter_map(Result::err)
-            .collect();
+    let missed: Vec<String> = pool::map(Mutation::ALL, check_detection).into_iter().filter_map(Result::err).collect();
     assert!(missed.is_empty(), "{}", missed.join("\n"));
 }
 
@@ -148,7 +125,7 @@ fn hosts_that_announce_their_end_are_not_waited_for() {
 
 /// `make test ONLY=slow` runs these.
 mod slow {
-    use super::{SEEDS, assert_guarantees, assert_no_violations, run_in_parallel};
+    use super::{SEEDS, assert_guarantees, assert_rules_on_sick_networks};
     use corosync_sim::sick;
 
     #[test]
@@ -160,7 +137,6 @@ mod slow {
     #[test]
     #[ignore = "further seeds"]
     fn every_rule_holds_on_sick_networks() {
-        let outcomes = run_in_parallel(SEEDS..200, |seed| sick::run_seed(sick::SEQUELS_FROM + seed, false));
-        assert_no_violations(outcomes.into_iter().filter_map(Result::err));
+        assert_rules_on_sick_networks((SEEDS..200).map(|number| sick::SEQUELS_FROM + number));
     }
 }

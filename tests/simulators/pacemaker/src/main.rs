@@ -8,9 +8,9 @@ use std::{
     fs, io,
     path::{Path, PathBuf},
     process::ExitCode,
-    sync::{Mutex, mpsc},
     time::{Duration, Instant},
 };
+use xtask::pool;
 
 /// Interval between progress messages.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
@@ -179,42 +179,31 @@ fn run_all<T: Send>(
     run: impl Fn(T) -> Vec<Result<Counts, String>> + Sync,
 ) -> ExitCode {
     let (begin, count) = (Instant::now(), jobs.len());
-    let jobs = Mutex::new(jobs.into_iter());
-    let next = || jobs.lock().ok()?.next();
-    let workers = std::thread::available_parallelism().map_or(1, usize::from);
-    let (sender, results) = mpsc::channel();
     let (mut done, mut failed, mut counts, mut slowest) = (0_u64, 0_u64, [0, 0], Duration::ZERO);
-    std::thread::scope(|scope| {
-        for _ in 0..workers {
-            let (sender, next, run) = (sender.clone(), &next, &run);
-            scope.spawn(move || std::iter::from_fn(next).try_for_each(|job| sender.send(run(job))));
-        }
-        drop(sender);
-        let mut last_report = Instant::now();
-        for (index, results) in results.into_iter().enumerate() {
-            for result in results {
-                done += 1;
-                match result {
-                    Ok((own, recovery)) => {
-                        counts = [counts[0] + own[0], counts[1] + own[1]];
-                        slowest = slowest.max(recovery);
-                    }
-                    Err(violation) => {
-                        failed += 1;
-                        println!("{violation}");
-                    }
+    let mut jobs_done = 0;
+    let mut last_report = begin;
+    pool::run(jobs, pool::processors(), run, |results| {
+        for result in results {
+            done += 1;
+            match result {
+                Ok((own, recovery)) => {
+                    counts = [counts[0] + own[0], counts[1] + own[1]];
+                    slowest = slowest.max(recovery);
+                }
+                Err(violation) => {
+                    failed += 1;
+                    println!("{violation}");
                 }
             }
-            if last_report.elapsed() > PROGRESS_INTERVAL {
-                last_report = Instant::now();
-                println!(
-                    "{} %: {done} done, {failed} failed, {} s",
-                    100 * (index + 1) / count,
-                    begin.elapsed().as_secs()
-                );
-            }
+        }
+
+        jobs_done += 1;
+        if last_report.elapsed() > PROGRESS_INTERVAL {
+            last_report = Instant::now();
+            println!("{} %: {done} done, {failed} failed, {} s", 100 * jobs_done / count, begin.elapsed().as_secs());
         }
     });
+
     let ([one, other], recovered) = (counts, slowest.as_secs());
     let recovery = if recovered > 0 { format!("recovered after {recovered} s at most; ") } else { String::new() };
     println!(

@@ -4,11 +4,8 @@ use pacemaker_sim::{
     Kind, Mutation, Outcome, UPGRADE_WITH_FAULTS, moments::Selection, run, run_file, run_twice, shrink,
 };
 use scenario::{Rule, Scenario, Step, files_in};
-use std::{
-    path::Path,
-    sync::atomic::{AtomicUsize, Ordering},
-    thread,
-};
+use std::path::Path;
+use xtask::pool;
 
 /// Number of seeds. The module `slow` has further ones, also for the next constants.
 const SEEDS: u64 = 8;
@@ -28,26 +25,6 @@ const FIXED_STORIES: [u64; 2] = [
     601_021, // a node was fenced because the stop of its fence device had queued behind a hanging fencing
     603_398, // the same, when the DC gave up on that stop
 ];
-
-/// Calls `job` for each number below `count`, on all processors. Returns the results in no particular order.
-fn run_in_parallel<T: Send>(count: usize, job: impl Fn(usize) -> T + Sync) -> Vec<T> {
-    let next = AtomicUsize::new(0);
-    let work = || {
-        let mut results = Vec::new();
-        loop {
-            let number = next.fetch_add(1, Ordering::Relaxed);
-            if number >= count {
-                return results;
-            }
-            results.push(job(number));
-        }
-    };
-    thread::scope(|scope| {
-        let workers: Vec<_> =
-            (0..thread::available_parallelism().map_or(1, usize::from)).map(|_| scope.spawn(work)).collect();
-        workers.into_iter().flat_map(|worker| worker.join().expect("no panic")).collect()
-    })
-}
 
 #[test]
 fn every_guarantee_holds_in_whole_clusters() {
@@ -128,8 +105,7 @@ mod slow {
 }
 
 fn assert_moments(selections: &[Selection]) {
-    let results = run_in_parallel(selections.len(), |number| {
-        let selection = &selections[number];
+    let results = pool::map(selections, |selection| {
         let results: Vec<_> = selection.plots().into_iter().flat_map(|plot| selection.run(plot, false)).collect();
         assert!(!results.is_empty(), "{selection:?} has no case");
         results
@@ -151,14 +127,12 @@ fn assert_scenarios(directory: &str, kind: Kind) {
 /// Runs each scenario file in a directory beside this file.
 fn run_stored(directory: &str, kind: Kind) -> Vec<Result<Outcome, String>> {
     let files = files_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests").join(directory)).unwrap();
-    run_in_parallel(files.len(), |number| run_file(&files[number], kind, false))
+    pool::map(files, |file| run_file(&file, kind, false))
 }
 
 /// Runs seeds on all processors, and a few of them twice.
 fn run_seeds(seeds: impl IntoIterator<Item = u64>, kind: Kind) -> Vec<Result<Outcome, String>> {
-    let seeds = Vec::from_iter(seeds);
-    run_in_parallel(seeds.len(), |number| {
-        let seed = seeds[number];
+    pool::map(seeds, |seed| {
         let result = if seed.is_multiple_of(20) { run_twice(seed, kind) } else { run(seed, kind, None, false) };
         result.map_err(|violation| violation.to_string())
     })
@@ -193,8 +167,7 @@ fn violated_rule(mutation: Mutation) -> Rule {
 
 #[test]
 fn the_judge_notices_bugs() {
-    let missed = run_in_parallel(Mutation::ALL.len(), |number| {
-        let mutation = Mutation::ALL[number];
+    let missed = pool::map(Mutation::ALL, |mutation| {
         let mut others = Vec::new();
         for seed in 0..BUG_SEEDS {
             match run(seed, Kind::Model, Some(mutation), false).map_err(|violation| violation.rule) {

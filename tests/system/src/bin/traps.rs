@@ -346,14 +346,14 @@ fn traps(only: &str) -> Result<()> {
     }
     let mut cargo = run::cargo();
     cargo.current_dir(&folder).env("RUSTFLAGS", "--cap-lints allow");
-    cargo.args(["build", "--profile", "fuzz", "--target-dir", "target"]);
+    cargo.args(["build", "--target-dir", "target"]);
     for (_, kind) in all_traps().filter(is_chosen) {
         cargo.args(["--package", if kind[0] == "sim" { "corosync-sim" } else { kind[0] }]);
     }
     run::run(&mut cargo)?;
     let mut tally = Tally::default();
     for (trap, kind) in all_traps().filter(is_chosen) {
-        match trap.find_violation(&folder.join("target/fuzz").join(kind[0]), &kind[1..]) {
+        match trap.find_violation(&folder.join("target/debug").join(kind[0]), &kind[1..]) {
             Ok(violation) => tally.pass(&format!("{}: {violation}", trap.name)),
             Err(reason) => tally.fail(&format!("{}: {reason}", trap.name)),
         }

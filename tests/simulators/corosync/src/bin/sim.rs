@@ -2,9 +2,8 @@
 
 use corosync_sim::{Outcome, Plan, SECOND, Violation, figures, run, run_twice, sick};
 use std::process::ExitCode;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::mpsc;
 use std::time::{Duration, Instant};
+use xtask::pool;
 
 /// Interval between progress messages.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
@@ -51,30 +50,13 @@ fn show_result(seed: u64, result: SeedResult) -> ExitCode {
 /// progress and a summary. Fails if any seed does.
 fn run_seeds(from: u64, count: u64, run_seed: fn(u64) -> SeedResult) -> ExitCode {
     let begin = Instant::now();
-    let next = AtomicU64::new(from);
-    let workers = std::thread::available_parallelism().map_or(1, usize::from);
-    let (sender, results) = mpsc::channel();
+    let mut last_report = begin;
     let mut total = Total::default();
-    std::thread::scope(|scope| {
-        for _ in 0..workers {
-            let (sender, next) = (sender.clone(), &next);
-            scope.spawn(move || {
-                loop {
-                    let seed = next.fetch_add(1, Ordering::Relaxed);
-                    if seed >= from + count || sender.send(run_seed(seed)).is_err() {
-                        return;
-                    }
-                }
-            });
-        }
-        drop(sender);
-        let mut last_report = Instant::now();
-        for result in results {
-            total.add(result);
-            if last_report.elapsed() > PROGRESS_INTERVAL {
-                last_report = Instant::now();
-                println!("{} of {count} seeds, {} failed, {} s", total.seeds, total.broken, begin.elapsed().as_secs());
-            }
+    pool::run((from..from + count).collect(), pool::processors(), run_seed, |result| {
+        total.add(result);
+        if last_report.elapsed() > PROGRESS_INTERVAL {
+            last_report = Instant::now();
+            println!("{} of {count} seeds, {} failed, {} s", total.seeds, total.broken, begin.elapsed().as_secs());
         }
     });
     total.print_summary(from, begin.elapsed())
