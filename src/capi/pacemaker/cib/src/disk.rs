@@ -1,14 +1,15 @@
 //! Reads and writes the cluster's own CIB file with its digest.
 
-use crate::convert::{EINVAL, set, set_with, text, to_c_node};
+use crate::codes::EINVAL;
+use crate::xml::{XmlOut, read, to_node};
+use capi_ffi::Text;
 use capi_ffi::pacemaker::entry;
 use core_cib::Cib;
 use core_types::LogLine;
-use std::ffi::{CStr, c_char, c_int};
+use std::ffi::{CStr, c_int};
 use std::path::{Path, PathBuf};
-use std::ptr::null_mut;
 use sys_cib::{Failed, ReadError, digest_path, read_and_verify};
-use sys_xml::node::{self, XmlNode};
+use sys_xml::live::Node;
 
 /// `pcmk_err_cib_corrupt`, `pcmk_err_cib_modified`, `pcmk_err_cib_save`.
 const CORRUPT: c_int = 212;
@@ -35,30 +36,22 @@ fn write_with_digest(directory: &Path, name: &str, cib: &Cib) -> Result<(), c_in
 }
 
 /// Reads a CIB and checks its digest. `digest` is the digest's file; null stands for the default one.
-///
-/// # Safety
-/// `path` and `digest` are null or strings. `root` is null or valid for a write.
 #[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn cib_file_read_and_verify(
-    path: *const c_char,
-    digest: *const c_char,
-    root: *mut *mut XmlNode,
-) -> c_int {
-    // SAFETY: null or strings and valid for a write, by the caller's contract
-    let (path, digest) = unsafe {
-        set(root, null_mut());
-        (text(path), text(digest))
-    };
-    let Some(path) = path.map(PathBuf::from) else { return EINVAL };
-    let digest = digest.map_or_else(|| digest_path(&path), PathBuf::from);
+unsafe extern "C-unwind" fn cib_file_read_and_verify(path: Text, digest: Text, root: XmlOut) -> c_int {
+    let root = root.map(|place| place.write(None));
+    let Some(path) = path.owned().map(PathBuf::from) else { return EINVAL };
+    let digest = digest.owned().map_or_else(|| digest_path(&path), PathBuf::from);
+
     let mut lines = Vec::new();
-    let read = read_and_verify(&path, &digest, &mut lines);
+    let verified = read_and_verify(&path, &digest, &mut lines);
     log_lines(&lines, SOURCE);
-    match read {
+
+    match verified {
         Ok(document) => {
-            // SAFETY: null or valid for a write, by the caller's contract
-            unsafe { set_with(root, || to_c_node(&document)) };
+            if let Some(root) = root {
+                *root = to_node(&document);
+            }
             0
         }
         Err(ReadError::Io(error)) => -error.raw_os_error().unwrap_or(libc::EIO),
@@ -68,19 +61,10 @@ unsafe extern "C-unwind" fn cib_file_read_and_verify(
 }
 
 /// Backs up the old CIB and writes the new one with its digest. Does not change the node.
-///
-/// # Safety
-/// `root` is null or a node. The texts are null or strings.
 #[entry(on_panic = SAVE, exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn cib_file_write_with_digest(
-    root: *mut XmlNode,
-    directory: *const c_char,
-    name: *const c_char,
-) -> c_int {
-    // SAFETY: null or a node and strings, by the caller's contract
-    let (document, directory, name) = unsafe { (node::read(root), text(directory), text(name)) };
-    let (Some(document), Some(directory), Some(name)) = (document, directory, name) else { return SAVE };
-    let Ok(cib) = Cib::new(document) else { return SAVE };
+unsafe extern "C-unwind" fn cib_file_write_with_digest(root: Option<Node>, directory: Text, name: Text) -> c_int {
+    let (Some(directory), Some(name)) = (directory.owned(), name.owned()) else { return SAVE };
+    let Some(Ok(cib)) = read(root).map(Cib::new) else { return SAVE };
     write_with_digest(Path::new(&directory), &name, &cib).err().unwrap_or(0)
 }

@@ -5,22 +5,28 @@
 //! libcrmcommon isn't needed. The log is libqb's, callers pass the output
 //! objects of the tools, and libxml2 has the registrations for the nodes' private data.
 //!
-//! As in the reference, only one thread at a time may use the library.
+//! # Safety
+//! All entry points have one contract: each argument is what its type says, and only one thread at a time uses the library.
 
+#[cfg(not(pacemaker_3))]
+mod aliases;
 mod attributes;
-mod callbacks;
-mod convert;
+mod codes;
+mod connection;
 mod disk;
 mod file;
+mod methods;
 mod native;
 mod new;
 mod nodes;
-mod object;
+mod notifications;
 #[cfg(not(pacemaker_3))]
 mod options;
 mod perform;
+mod printer;
 mod process;
 mod remote;
+mod replies;
 mod requests;
 mod schemas;
 mod session;
@@ -28,3 +34,4 @@ mod transaction;
 mod types;
 mod util;
 mod watch;
+mod xml;

@@ -3,111 +3,77 @@
 //! Counterpart: `lib/cib/cib_attrs.c` (2.1.5).
 
 use crate::attributes::Caller;
-use crate::convert::{EINVAL, ENXIO, c_text, malloc_text, set, set_with, text};
-use crate::requests::cib_internal_op;
-use crate::types::Cib;
-use capi_ffi::pacemaker::{Output, entry, log, results};
+use crate::codes::{EINVAL, ENOMSG, ENXIO};
+use crate::connection::Cib;
+use crate::printer::Printer;
+use crate::requests::local_command;
+use capi_ffi::pacemaker::{entry, log, malloc_text, results};
+use capi_ffi::{Handle, Out, Text, write_optional};
 use core_cib::attribute::{Location, Node};
-use core_messages::cib::{CallOptions, Operation};
+use core_messages::cib::{CallOptions, Command, Operation};
 use core_xml::Element;
 use std::ffi::{CStr, c_char, c_int};
-use std::ptr::{null, null_mut};
-use sys_xml::node;
+use std::ptr::null_mut;
 
 /// Gets a node's id by its name, and whether it is a remote node. The caller frees the id.
-///
-/// # Safety
-/// `cib` is null or of this library. `name` is null or a string. `id` and `is_remote` are null or valid for writes.
 #[entry(on_panic = ENXIO)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn query_node_uuid(
-    cib: *mut Cib,
-    name: *const c_char,
-    id: *mut *mut c_char,
-    is_remote: *mut c_int,
+    cib: Handle<Cib>,
+    name: Text,
+    id: Out<*mut c_char>,
+    mut is_remote: Out<c_int>,
 ) -> c_int {
     const FUNCTION: &CStr = c"query_node_uuid";
-    // SAFETY: null or valid for writes, and a string, by the caller's contract
-    let name = unsafe {
-        set(id, null_mut());
-        set(is_remote, 0);
-        text(name)
+    let id = id.map(|place| place.write(null_mut()));
+    write_optional(is_remote.as_deref_mut(), 0);
+    let Some(name) = name.owned() else { return EINVAL };
+
+    let Ok(node) = Node::find(&mut Caller::new(cib, Printer::LOG), &name) else {
+        log!(Debug, FUNCTION, "Could not map node name '{name}' to a UUID: {}", results::describe(ENXIO));
+        return ENXIO;
     };
-    let Some(name) = name else { return EINVAL };
-    // SAFETY: the caller's contract, passed on
-    match Node::find(&mut unsafe { Caller::new(cib, Output::Log) }, &name) {
-        Ok(Node { id: found, is_remote: remote }) => {
-            log!(Info, FUNCTION, "Mapped node name '{name}' to UUID {found}");
-            // SAFETY: null or valid for a write, by the caller's contract
-            unsafe { set_with(id, || malloc_text(&found)) };
-            // SAFETY: null or valid for a write
-            unsafe { set(is_remote, c_int::from(remote)) };
-            0
-        }
-        Err(_) => {
-            log!(Debug, FUNCTION, "Could not map node name '{name}' to a UUID: {}", results::describe(ENXIO));
-            ENXIO
-        }
+
+    log!(Info, FUNCTION, "Mapped node name '{name}' to UUID {}", node.id);
+    if let Some(id) = id {
+        *id = malloc_text(&node.id);
     }
+    write_optional(is_remote, node.is_remote.into());
+    0
 }
 
 /// Gets a node's name by its id. The caller frees the name.
-///
-/// # Safety
-/// `cib` is null or of this library. `id` is null or a string. `name` is null or valid for a write.
 #[entry(on_panic = ENXIO, exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn query_node_uname(cib: *mut Cib, id: *const c_char, name: *mut *mut c_char) -> c_int {
-    // SAFETY: null or a string, by the caller's contract
-    let Some(id) = (unsafe { text(id) }).filter(|_| !name.is_null()) else { return EINVAL };
-    let options = (CallOptions::SYNC_CALL | CallOptions::SCOPE_LOCAL).bits().cast_signed();
-    let operation = c_text(Operation::Query.name());
-    let mut output = null_mut();
-    // SAFETY: the caller's contract, and a valid pointer
-    let code = unsafe {
-        cib_internal_op(cib, operation.as_ptr(), null(), c"nodes".as_ptr(), null_mut(), &mut output, options, null())
-    };
+unsafe extern "C-unwind" fn query_node_uname(cib: Handle<Cib>, id: Text, name: Out<*mut c_char>) -> c_int {
+    let (Some(cib), Some(id), Some(name)) = (cib.state(), id.owned(), name) else { return EINVAL };
+
+    let query = Command { section: Some("nodes".to_owned()), ..local_command(Operation::Query) };
+    let (code, nodes) = cib.submit(Some(query)).into_parts();
     if code != 0 {
         return code;
     }
-    // SAFETY: null or owned by this function
-    let nodes = unsafe {
-        set(name, null_mut());
-        let nodes = node::read(output);
-        node::free(output);
-        nodes
-    };
-    let Some(nodes) = nodes.filter(|nodes| nodes.name(nodes.root()) == Some("nodes")) else { return -libc::ENOMSG };
+    let name = name.write(null_mut());
+    let Some(nodes) = nodes.filter(|nodes| nodes.name(nodes.root()) == Some("nodes")) else { return ENOMSG };
+
     let has_id = |node: &Element| nodes.id(*node).is_some_and(|known| known.eq_ignore_ascii_case(&id));
     let mut elements = nodes.elements(nodes.root()).filter(|node| nodes.name(*node) == Some("node"));
-    let found = elements.find(has_id).and_then(|node| nodes.attribute(node, "uname"));
-    match found {
-        Some(found) => {
-            // SAFETY: valid for a write, by the caller's contract
-            unsafe { set(name, malloc_text(found)) };
-            0
-        }
-        None => ENXIO,
-    }
+    let Some(found) = elements.find(has_id).and_then(|node| nodes.attribute(node, "uname")) else { return ENXIO };
+    *name = malloc_text(found);
+    0
 }
 
 /// Sets a node's standby mode, either permanently or until the node restarts.
-///
-/// # Safety
-/// `cib` is null or of this library. The texts are null or strings.
 #[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn set_standby(
-    cib: *mut Cib,
-    node: *const c_char,
-    scope: *const c_char,
-    value: *const c_char,
-) -> c_int {
-    // SAFETY: null or strings, by the caller's contract
-    let (Some(node), scope, Some(value)) = (unsafe { (text(node), text(scope), text(value)) }) else { return EINVAL };
-    let transient = scope.is_some_and(|scope| ["reboot", "status"].iter().any(|word| scope.eq_ignore_ascii_case(word)));
-    let (section, prefix) = if transient { ("status", "transient-standby") } else { ("nodes", "standby") };
+unsafe extern "C-unwind" fn set_standby(cib: Handle<Cib>, node: Text, scope: Text, value: Text) -> c_int {
+    let (Some(node), Some(value)) = (node.owned(), value.owned()) else { return EINVAL };
+
+    let scope = scope.decoded().unwrap_or_default();
+    let is_transient = ["reboot", "status"].iter().any(|word| scope.eq_ignore_ascii_case(word));
+    let (section, prefix) = if is_transient { ("status", "transient-standby") } else { ("nodes", "standby") };
     let short: String = node.chars().take(256).collect();
+
     let at = Location {
         section: section.to_owned(),
         id: Some(format!("{prefix}-{short}")),
@@ -115,7 +81,5 @@ unsafe extern "C-unwind" fn set_standby(
         name: Some("standby".to_owned()),
         ..Location::default()
     };
-    // SAFETY: the caller's contract, passed on
-    let caller = unsafe { Caller::new(cib, Output::Console) };
-    results::rc_to_legacy(caller.update(at, &value, None, CallOptions::SYNC_CALL))
+    results::rc_to_legacy(Caller::new(cib, Printer::CONSOLE).update(at, &value, None, CallOptions::SYNC_CALL))
 }

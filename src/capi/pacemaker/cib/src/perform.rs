@@ -4,48 +4,63 @@
 //! Counterpart: `lib/cib/cib_utils.c` (2.1.5). The operation changes nodes and may be any function. Its changes are found by
 //! comparing the CIB before and after.
 
-use crate::convert::{EINVAL, ENOMSG, set, text, to_c_node};
+use crate::codes::{EINVAL, ENOMSG};
+use crate::requests::call_options;
 use crate::schemas::Installed;
-use crate::types::Process;
-use capi_ffi::Lock;
+use crate::xml::{Tree, XmlOut, overwrite, read, to_node};
 use capi_ffi::pacemaker::{entry, log};
+use capi_ffi::{In, Lock, Out, Text, write_optional};
 use core_cib::{Access, CallOptions, Change, Cib, Failure, Operation, Options, Origin, Request, Versioning};
 use core_messages::cib::{CLIENT_NAME, ORIGIN, USER};
 use core_types::Level;
 use core_xml::{Document, patched_digest};
-use glib_sys::{GFALSE, GTRUE, gboolean};
-use std::ffi::{c_char, c_int};
-use std::ptr::null_mut;
+use glib_sys::{GFALSE, gboolean};
+use std::ffi::c_int;
 use std::time::{Duration, Instant};
-use sys_xml::node::{self, XmlNode};
+use sys_xml::live::Node;
 
 /// Interval between patchsets with a digest, which receivers check after they have applied the patchset.
 const DIGEST_INTERVAL: Duration = Duration::from_secs(60);
 
-/// The arguments of an operation.
+/// A `cib_op_t`: operation, options, section, request, input, CIB, result, answer. Only C callers create one.
+///
+/// It may free the nodes of its result, also if that is the CIB itself. It keeps no node of its other arguments.
+#[repr(transparent)]
 #[derive(Clone, Copy)]
-struct Call {
-    operation: *const c_char,
+struct Process(
+    unsafe extern "C-unwind" fn(
+        Text,
+        c_int,
+        Text,
+        Option<Node>,
+        Option<Node>,
+        Option<Node>,
+        &mut Option<Node>,
+        &mut Option<Node>,
+    ) -> c_int,
+);
+
+/// An operation with its arguments.
+#[derive(Clone, Copy)]
+struct Call<'a> {
+    process: Process,
+    operation: Text<'a>,
     options: c_int,
-    section: *const c_char,
-    request: *mut XmlNode,
-    input: *mut XmlNode,
+    section: Text<'a>,
+    request: Option<Node>,
+    input: Option<Node>,
 }
 
-/// Calls a `cib_op_t` function with the arguments in `call`, and returns its result code.
-///
-/// # Safety
-/// `process` is an operation that accepts these arguments.
-unsafe fn call_operation(
-    process: Process,
-    call: Call,
-    existing: *mut XmlNode,
-    result: *mut *mut XmlNode,
-    output: *mut *mut XmlNode,
-) -> c_int {
-    let Call { operation, options, section, request, input } = call;
-    // SAFETY: the caller's contract
-    unsafe { process(operation, options, section, request, input, existing, result, output) }
+impl Call<'_> {
+    /// Runs the operation, and returns its result code.
+    ///
+    /// # Safety
+    /// No node that `result` has before the call is used afterwards.
+    unsafe fn run(self, existing: Option<Node>, result: &mut Option<Node>, output: &mut Option<Node>) -> c_int {
+        let Call { process, operation, options, section, request, input } = self;
+        // SAFETY: a `Process` frees only the nodes of its result, which the caller has given up
+        unsafe { process.0(operation, options, section, request, input, existing, result, output) }
+    }
 }
 
 /// Returns the user's access rules, or `None` if none apply.
@@ -65,50 +80,36 @@ pub(crate) fn trace_decisions(access: Option<&Access>) {
 
 /// Runs a read-only operation on the part of the CIB that the user's ACLs allow, or returns `-EACCES`. The caller owns
 /// the output, unless it is `current` itself.
-///
-/// # Safety
-/// As `cib_perform_op()`.
-unsafe fn run_query(
-    process: Process,
+fn run_query(
     call: Call,
-    current: *mut XmlNode,
+    current: Option<Node>,
     user: Option<&str>,
-    result: *mut *mut XmlNode,
-    output: *mut *mut XmlNode,
+    result: XmlOut,
+    output: &mut Option<Node>,
 ) -> c_int {
-    let mut filtered = null_mut();
+    let mut filtered = None;
     if user.is_some_and(Access::is_needed_by) {
-        // SAFETY: null or a node, by the caller's contract
-        let Some(cib) = unsafe { node::read(current) }.map(Cib::with_any_root) else {
-            return EINVAL;
-        };
+        let Some(cib) = read(current).map(Cib::with_any_root) else { return EINVAL };
         if let Some(access) = access(cib.document(), user) {
-            match cib.readable_by(&access) {
-                Ok(Some(readable)) => filtered = to_c_node(readable.document()),
-                _ => return -libc::EACCES,
-            }
+            let Ok(Some(readable)) = cib.readable_by(&access) else { return -libc::EACCES };
+            filtered = Tree::of(readable.document());
         }
     }
-    let visible = if filtered.is_null() { current } else { filtered };
-    // SAFETY: the caller's contract
-    let code = unsafe { call_operation(process, call, visible, result, output) };
-    // SAFETY: a pointer that the operation may have written a node to
-    let found = unsafe { *output };
-    if found == filtered && !found.is_null() {
-        return code;
+
+    // SAFETY: only `output` can keep a node of the tree, and then it gets a copy or the whole tree below
+    let readable = filtered.as_ref().map(|tree| unsafe { tree.root() });
+    let mut created = None;
+    // SAFETY: the result has no nodes yet
+    let code = unsafe { call.run(readable.or(current), &mut created, output) };
+    write_optional(result, created);
+
+    let Some(found) = *output else { return code };
+    let is_part_of = |whole: Node| found != whole && found.document() == whole.document();
+    if *output == readable {
+        *output = filtered.map(Tree::into_node);
+    } else if readable.is_some_and(is_part_of) || current.is_some_and(is_part_of) {
+        *output = found.read().as_ref().and_then(to_node);
     }
-    // SAFETY: null or live nodes
-    let is_part = |whole: *mut XmlNode| unsafe {
-        !whole.is_null() && found != whole && found.as_ref().is_some_and(|found| found.doc == (*whole).doc)
-    };
-    if is_part(filtered) || is_part(current) {
-        // SAFETY: a node, as it is a part of one of them
-        let copy = unsafe { node::read(found) }.map_or(null_mut(), |found| to_c_node(&found));
-        // SAFETY: valid for a write, by the caller's contract
-        unsafe { set(output, copy) };
-    }
-    // SAFETY: null or created above, and not used any more
-    unsafe { node::free(filtered) };
     code
 }
 
@@ -175,102 +176,84 @@ fn commit_change(
 /// `result` is a new CIB that the caller frees.
 ///
 /// # Safety
-/// Texts are null or strings. Nodes are null or live, and nothing else uses them. `function` is null or points to an
-/// operation that accepts the other arguments. `current` is a CIB's root. `changed`, `result`, `output` and `diff` are null
-/// or valid for writes.
+/// `current` is a CIB's root. With `cib_zero_copy`, the caller uses none of the nodes below it again.
 #[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn cib_perform_op(
-    operation: *const c_char,
+    operation: Text,
     options: c_int,
-    function: *mut Option<Process>,
+    function: In<Option<Process>>,
     is_query: gboolean,
-    section: *const c_char,
-    request: *mut XmlNode,
-    input: *mut XmlNode,
+    section: Text,
+    request: Option<Node>,
+    input: Option<Node>,
     manage_counters: gboolean,
-    changed: *mut gboolean,
-    current: *mut XmlNode,
-    result: *mut *mut XmlNode,
-    diff: *mut *mut XmlNode,
-    output: *mut *mut XmlNode,
+    changed: Out<gboolean>,
+    current: Option<Node>,
+    result: XmlOut,
+    diff: XmlOut,
+    output: XmlOut,
 ) -> c_int {
-    if output.is_null() || result.is_null() || changed.is_null() {
-        return ENOMSG;
-    }
-    // SAFETY: valid for writes, by the caller's contract
-    unsafe {
-        set(output, null_mut());
-        set(result, null_mut());
-        set(changed, GFALSE);
-    }
-    // SAFETY: null or valid for a read, by the caller's contract
-    let Some(process) = (unsafe { function.as_ref() }).copied().flatten() else { return EINVAL };
-    // SAFETY: null or a node, by the caller's contract
-    let request_fields = unsafe { node::attributes_of(request) }.unwrap_or_else(|| Document::new("none"));
-    let user = request_fields.attribute(request_fields.root(), USER);
-    let call = Call { operation, options, section, request, input };
+    let (Some(output), Some(result), Some(changed)) = (output, result, changed) else { return ENOMSG };
+    let output = output.write(None);
+    let changed = changed.write(GFALSE);
+    result.write(None);
+    let Some(&Some(process)) = function else { return EINVAL };
+
+    let fields = request.and_then(Node::read_attributes).unwrap_or_else(|| Document::new("none"));
+    let user = fields.attribute(fields.root(), USER);
+    let call = Call { process, operation, options, section, request, input };
     if is_query != GFALSE {
-        // SAFETY: the caller's contract, passed on
-        return unsafe { run_query(process, call, current, user, result, output) };
+        return run_query(call, current, user, Some(result), output);
     }
-    // SAFETY: null or a node, by the caller's contract
-    let Some(before) = (unsafe { node::read(current) }) else { return EINVAL };
-    let flags = CallOptions::from_bits_retain(options.cast_unsigned());
-    let in_place = flags.contains(CallOptions::ZERO_COPY);
-    let mut scratch = if in_place { current } else { to_c_node(&before) };
-    // SAFETY: the caller's contract, and either a copy or the caller's CIB
-    let mut code = unsafe { call_operation(process, call, current, &mut scratch, output) };
-    // SAFETY: null or the operation's result, which this function owns
-    let mut after = unsafe { node::read(scratch) };
+
+    let Some(before) = read(current) else { return EINVAL };
+    let options = call_options(options);
+    let is_in_place = options.contains(CallOptions::ZERO_COPY);
+    let result = result.write(if is_in_place { current } else { to_node(&before) });
+    // SAFETY: the result is a new copy, or the CIB that the caller has given up; `current` is not used again
+    let mut code = unsafe { call.run(current, result, output) };
+
+    // SAFETY: as for the operation itself, nobody uses the nodes below the result's root again
+    let store = |root: Option<Node>, cib: &Document| root.is_some_and(|root| unsafe { overwrite(root, cib) });
+    let mut after = read(*result);
     let mut cib = Cib::with_any_root(before);
+
     if code == 0 {
-        // SAFETY: null or a string, by the caller's contract
-        let section = unsafe { text(section) };
         let versioning = if manage_counters == GFALSE { Versioning::Given } else { Versioning::Managed };
         let outcome = match &after {
-            Some(after) => commit_change(&mut cib, after, (&request_fields, section.as_deref(), flags), versioning),
+            Some(after) => commit_change(&mut cib, after, (&fields, section.owned().as_deref(), options), versioning),
             None => Err(core_cib::CibError::Invalid.into()),
         };
+
         match outcome {
             Ok(change) => {
-                // SAFETY: the root of a copy, or of the caller's CIB, which is to be changed in place
-                if !unsafe { node::overwrite(scratch, cib.document()) } {
-                    code = EINVAL;
+                *changed = change.configuration.into();
+                if let Some(diff) = diff {
+                    diff.write(change.patch.as_ref().and_then(to_node));
                 }
-                // SAFETY: valid for writes, by the caller's contract
-                unsafe {
-                    set(changed, if change.configuration { GTRUE } else { GFALSE });
-                    if !diff.is_null() {
-                        set(diff, change.patch.as_ref().map_or(null_mut(), to_c_node));
-                    }
-                    set(result, scratch);
-                }
-                return code;
+                return if store(*result, cib.document()) { 0 } else { EINVAL };
             }
             Err(failure) => {
                 code = failure.error.rc();
                 if let Some(rejected) = failure.rejected {
-                    // SAFETY: the root of a copy, or of the caller's CIB, which is restored below
-                    let _ignored = unsafe { node::overwrite(scratch, &rejected) }; // `code` already reports a failure
+                    store(*result, &rejected);
                     after = Some(*rejected);
                 }
             }
         }
     }
-    if in_place {
-        // SAFETY: the caller's CIB, which is restored; `code` already reports a failure
-        let _ignored = unsafe { node::overwrite(scratch, cib.document()) };
+
+    // The change has failed. A copy shows it, as far as the user may read it.
+    if is_in_place {
+        store(*result, cib.document());
     } else if let Some(access) = access(cib.document(), user) {
         let readable = after.map(Cib::with_any_root).and_then(|after| after.readable_by(&access).ok().flatten());
-        // SAFETY: null or a CIB that this function owns
-        unsafe { node::free(scratch) };
-        scratch = readable.map_or(null_mut(), |readable| to_c_node(readable.document()));
+        if let Some(whole) = std::mem::replace(result, readable.and_then(|readable| to_node(readable.document()))) {
+            // SAFETY: the copy from above, or what the operation has put in its place; the caller never sees it
+            unsafe { whole.free() };
+        }
     }
-    // SAFETY: valid for writes, by the caller's contract
-    unsafe {
-        set(result, scratch);
-        set(diff, null_mut());
-    }
+    write_optional(diff, None);
     code
 }

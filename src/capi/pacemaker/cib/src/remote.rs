@@ -3,18 +3,17 @@
 //! Counterpart: `lib/cib/cib_remote.c` (2.1.5). There are two connections. One carries synchronous requests. The other one
 //! carries asynchronous requests, their replies and events. Each one needs a login with user name and password.
 
-use crate::callbacks::dispatch;
-use crate::convert::{EINVAL, ENOMSG, ENOTCONN, EPROTO, UNSUPPORTED, parse, text};
-use crate::object::{self, Variant};
-use crate::requests::{client_name, read_command};
-use crate::session::{Outcome, Registration, perform_for_caller, text_of};
-use crate::types::{Cib, Dnotify, connection, state, variant};
-use crate::watch::{Ready, Watch, Watched};
-use capi_ffi::pacemaker::{Output, OutputObject, Remote, entry, log, log_remote, results};
+use crate::codes::{EINVAL, ENOMSG, ENOTCONN, EPROTO};
+use crate::connection::{Cib, ClientIds, Connection, Outcome, Variant};
+use crate::printer::{Printer, ToolOutput};
+use crate::session::{Registration, client_name, text_of};
+use crate::types::variant;
+use crate::watch::{dispatch, watch};
+use capi_ffi::pacemaker::{Remote, Watch, entry, is_unwinding, log, log_remote, parse, results};
+use capi_ffi::{Handle, Text};
 use core_messages::cib::call_of;
 use core_types::text::from_bytes;
 use core_xml::Document;
-use glib_sys::{GFALSE, gboolean, gpointer};
 use nix::errno::Errno;
 use pacemaker_client::cib::{Address, AddressError, CallOptions, Channel, Command, Mismatch, Reply, Session};
 use pacemaker_client::{
@@ -22,11 +21,12 @@ use pacemaker_client::{
     session::{Request, Session as _},
 };
 use std::cell::{Cell, RefCell};
-use std::ffi::{CStr, c_char, c_int, c_uint};
-use std::ptr::null_mut;
+use std::ffi::{CStr, c_int, c_uint};
 use std::rc::Rc;
 use std::time::{Duration, Instant};
-use sys_xml::node::XmlNode;
+
+const LOG_IN: &CStr = c"cib_tls_signon";
+const PERFORM: &CStr = c"cib_remote_perform_op";
 
 /// Timeout for the reply to a login.
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(60);
@@ -35,12 +35,16 @@ const TIMEOUT: u64 = 60;
 /// Minimum distance to the expected call id at which a higher id is an old one, from before the ids restarted at 1.
 const WRAP_DISTANCE: c_int = 10_000;
 
-/// The private data of a remote variant.
-struct RemoteCib {
+/// A function that handles the input of a link. It stops when its last argument returns false, and returns whether the link is
+/// still open.
+type Handler = fn(&Connection, &RefCell<Remote>, &dyn Fn() -> bool) -> bool;
+
+/// The variant for another host's manager.
+pub(crate) struct RemoteCib {
     address: Address,
     password: RefCell<Option<String>>,
-    /// The tool's output object, or null.
-    output: Cell<*mut OutputObject>,
+    /// Asks for a missing password.
+    prompter: Cell<Printer>,
     command: Link,
     events: Link,
 }
@@ -57,11 +61,16 @@ struct Link {
 impl Link {
     /// Removes the connection from the main loop, closes it and clears its client id.
     fn close(&self) {
-        let watch = self.watch.borrow_mut().take();
-        drop(watch);
+        self.watch.take();
         self.registration.clear();
-        let remote = self.remote.borrow_mut().take();
-        drop(remote);
+        self.remote.take();
+    }
+
+    /// Handles input outside the main loop. Returns 0, or -1 if the connection has ended.
+    fn handle_input(&self, cib: &Connection, handler: Handler) -> c_int {
+        let Ok(remote) = self.remote() else { return -1 };
+        let is_live = || self.remote().is_ok_and(|current| Rc::ptr_eq(&current, &remote));
+        if handler(cib, &remote, &is_live) { 0 } else { -1 }
     }
 
     /// Returns the open connection, or `-ENOTCONN`.
@@ -92,60 +101,135 @@ impl Link {
     }
 }
 
-/// Creates a disconnected `cib_t` for another host's CIB manager.
-pub(crate) fn new_handle(mut address: Address) -> *mut Cib {
-    let password = RefCell::new(address.password.take());
-    let own = RemoteCib {
-        address,
-        password,
-        output: Cell::new(null_mut()),
-        command: Link::default(),
-        events: Link::default(),
-    };
-    object::new_handle(RemoteCib::KIND, Box::into_raw(Box::new(own)).cast(), |cib, operations| {
-        cib.delegate = Some(cib_remote_perform_op);
-        operations.signon = Some(cib_remote_signon);
-        operations.signoff = Some(cib_remote_signoff);
-        operations.free = Some(cib_remote_free);
-        #[cfg(not(pacemaker_3))]
-        {
-            operations.inputfd = Some(inputfd);
-        }
-        operations.client_id = Some(client_ids);
-        operations.register_notification = Some(register_notification);
-        operations.set_connection_dnotify = Some(set_connection_dnotify);
-    })
-}
-
 impl Variant for RemoteCib {
-    const KIND: u32 = variant::REMOTE;
+    fn kind(&self) -> u32 {
+        variant::REMOTE
+    }
+
+    /// Ignores the purpose: the connection is always for commands.
+    fn sign_on(&self, cib: &Rc<Connection>, name: Text, _purpose: c_uint) -> c_int {
+        const FUNCTION: &CStr = c"cib_remote_signon";
+        let name = client_name(name);
+        let opened = self.open(cib, name.as_deref());
+
+        let server = self.address.server.as_deref().unwrap_or("(null)");
+        let port = self.address.port;
+        let name = name.as_deref().unwrap_or("(null)");
+        if let Err(code) = opened {
+            self.close();
+            log!(Info, FUNCTION, "Connection to {server}:{port} for {name} failed: {}", results::describe(code));
+            return code;
+        }
+
+        log!(Info, FUNCTION, "Opened connection to {server}:{port} for {name}");
+        cib.set_signed_on();
+        0
+    }
+
+    fn sign_off(&self, cib: &Connection) -> c_int {
+        log!(Debug, c"cib_remote_signoff", "Disconnecting from the CIB manager");
+        self.close();
+        cib.set_signed_off();
+        0
+    }
+
+    fn shut_down(&self, _cib: &Connection) -> c_int {
+        self.close();
+        0
+    }
+
+    /// Sends a request with the next call id, and waits for the reply to a synchronous one. With `cib_discard_reply`, returns
+    /// 0 without waiting.
+    fn perform(&self, cib: &Connection, mut command: Command) -> Outcome {
+        // In 2.1, a request names its user only after `set_user()`.
+        if cfg!(not(pacemaker_3)) && cib.user().is_none() {
+            command.user = None;
+        }
+
+        let call = cib.next_call();
+        let is_synchronous = command.options.contains(CallOptions::SYNC_CALL);
+
+        // Requests on both connections have the id of the one for events. A lost connection has none, and sends nothing.
+        let session = self.events.registration.session().unwrap_or_else(|| Rc::new(Session::new(Channel::Remote)));
+        let link = if is_synchronous { &self.command } else { &self.events };
+        link.send(&session.request(call, &command));
+
+        if command.options.contains(CallOptions::DISCARD_REPLY) {
+            return Outcome::Code(0);
+        }
+        if !is_synchronous {
+            return Outcome::Code(call.0);
+        }
+
+        let timeout = u64::try_from(cib.call_timeout()).ok().filter(|seconds| *seconds > 0).unwrap_or(TIMEOUT);
+        match self.await_reply(&session, call, Duration::from_secs(timeout)) {
+            Ok(reply) => {
+                if ![0, -libc::EPERM].contains(&reply.rc()) {
+                    log!(Error, PERFORM, "Call failed: {}", results::describe(reply.rc()));
+                }
+                Outcome::new(reply.rc(), reply.output())
+            }
+            Err(code) => {
+                match code {
+                    ENOTCONN => log!(Error, PERFORM, "Disconnected while waiting for reply."),
+                    _ => log!(Error, PERFORM, "No reply message - empty"),
+                }
+                Outcome::Code(code)
+            }
+        }
+    }
+
+    fn client_ids(&self) -> ClientIds {
+        ClientIds { for_async: self.events.registration.client_id(), for_sync: self.command.registration.client_id() }
+    }
+
+    fn log_missing_operation(&self) {
+        log!(Error, PERFORM, "No operation specified");
+    }
+
+    /// Returns 0 even if the message was not sent.
+    fn subscribe(&self, _cib: &Connection, event: Option<&str>, is_wanted: bool) -> c_int {
+        if let Some(session) = self.events.registration.session() {
+            self.events.send(&session.subscribe(event, is_wanted));
+        }
+        0
+    }
+
+    /// Closes the other connection, too. As upstream does, leaves the `cib_t` signed on, and tells no callback.
+    fn handle_loss(&self, _cib: &Connection) {
+        log!(Error, c"cib_remote_connection_destroy", "Connection destroyed");
+        self.close();
+    }
+
+    /// Returns 0 without a connection.
+    #[cfg(not(pacemaker_3))]
+    fn descriptor(&self) -> c_int {
+        let Ok(remote) = self.events.remote() else { return 0 };
+        remote.try_borrow().map_or(0, |remote| remote.fd())
+    }
 }
 
 impl RemoteCib {
+    /// Creates the variant. Without a password in the address, it asks the user at sign-on.
+    pub(crate) fn new(mut address: Address) -> RemoteCib {
+        RemoteCib {
+            password: RefCell::new(address.password.take()),
+            address,
+            prompter: Cell::new(Printer::CONSOLE),
+            command: Link::default(),
+            events: Link::default(),
+        }
+    }
+
     /// Closes both connections. Does not change the state of the `cib_t`.
     fn close(&self) {
         self.command.close();
         self.events.close();
     }
 
-    /// Prompts for the password if none was given, through the tool's output object if there is one.
-    ///
-    /// # Safety
-    /// The output object is null or live.
-    unsafe fn prompt_missing_password(&self) {
-        if self.password.borrow().is_some() {
-            return;
-        }
-        let object = self.output.get();
-        let output = if object.is_null() { Output::Console } else { Output::Object(object) };
-        // SAFETY: the caller's contract, passed on
-        let answer = unsafe { output.prompt_secret("Password") };
-        *self.password.borrow_mut() = answer.map(|answer| from_bytes(answer.to_bytes()).into_owned());
-    }
-
-    /// Opens one of the two connections, logs in and adds it to the main loop, where `ready` handles its input. An
+    /// Opens one of the two connections, logs in and adds it to the main loop, where `handler` gets its input. An
     /// error is a negative errno, or -1 if TLS fails.
-    fn log_in(&self, cib: *mut Cib, link: &Link, ready: fn(&RefCell<Remote>, &Watched) -> bool) -> Result<(), c_int> {
+    fn log_in(&self, cib: &Rc<Connection>, link: &Link, handler: Handler) -> Result<(), c_int> {
         let Address { server, user, port, .. } = &self.address;
         let (Some(server), Some(user)) = (server, user) else { return Err(EINVAL) };
         let remote = self.address.connect(log_remote).map_err(|error| {
@@ -171,65 +255,28 @@ impl RemoteCib {
             EPROTO
         })?;
 
-        let ready: Box<Ready> = Box::new(move |watched| ready(&remote, watched));
-        *link.watch.borrow_mut() = Some(Watch::new(cib, fd, ready, on_connection_lost));
+        let watch = watch(cib, fd, move |cib, is_watched| handler(cib, &remote, &|| is_watched.get()));
+        link.watch.replace(Some(watch));
         Ok(())
     }
 
-    /// Opens both connections anew, logs in on each and registers as `name`. Prompts for the password if none was
-    /// given.
-    ///
-    /// # Safety
-    /// `cib` owns this object, and the output object is null or live.
-    unsafe fn sign_on(&self, cib: *mut Cib, name: Option<&str>) -> Result<(), c_int> {
-        // SAFETY: the caller's contract, passed on
-        unsafe { self.prompt_missing_password() };
+    /// Opens both connections anew, logs in on each and registers as `name`. Prompts for the password if none was given.
+    fn open(&self, cib: &Rc<Connection>, name: Option<&str>) -> Result<(), c_int> {
+        if self.password.borrow().is_none() {
+            let answer = self.prompter.get().prompt_secret("Password");
+            self.password.replace(answer.map(|answer| from_bytes(answer.to_bytes()).into_owned()));
+        }
+
         self.close();
         self.log_in(cib, &self.command, discard_late_replies)?;
         self.log_in(cib, &self.events, deliver_events)?;
 
         self.command.send(&self.events.registration.session().ok_or(EPROTO)?.introduce(name));
+        // In 3.0, the registration counts as a call.
         if cfg!(pacemaker_3) {
-            // SAFETY: live, by the caller's contract; the registration counts as a call
-            unsafe { (*cib).next_call() };
+            cib.next_call();
         }
         Ok(())
-    }
-
-    /// Sends a request with the next call id, and waits for the reply to a synchronous one. With `cib_discard_reply`, returns
-    /// 0 without waiting.
-    fn perform(&self, cib: &mut Cib, command: &Command) -> Outcome {
-        let call = CallId(cib.next_call());
-        let is_synchronous = command.options.contains(CallOptions::SYNC_CALL);
-
-        // Requests on both connections have the id of the one for events. A lost connection has none, and sends nothing.
-        let session = self.events.registration.session().unwrap_or_else(|| Rc::new(Session::new(Channel::Remote)));
-        let link = if is_synchronous { &self.command } else { &self.events };
-        link.send(&session.request(call, command));
-
-        if command.options.contains(CallOptions::DISCARD_REPLY) {
-            return Outcome::Code(0);
-        }
-        if !is_synchronous {
-            return Outcome::Code(call.0);
-        }
-
-        let timeout = u64::try_from(cib.call_timeout).ok().filter(|seconds| *seconds > 0).unwrap_or(TIMEOUT);
-        match self.await_reply(&session, call, Duration::from_secs(timeout)) {
-            Ok(reply) => {
-                if ![0, -libc::EPERM].contains(&reply.rc()) {
-                    log!(Error, PERFORM, "Call failed: {}", results::describe(reply.rc()));
-                }
-                Outcome::Replied(reply)
-            }
-            Err(code) => {
-                match code {
-                    ENOTCONN => log!(Error, PERFORM, "Disconnected while waiting for reply."),
-                    _ => log!(Error, PERFORM, "No reply message - empty"),
-                }
-                Outcome::Code(code)
-            }
-        }
     }
 
     /// Waits on the command connection for the reply to `call`. Logs and discards other replies. Fails as
@@ -252,11 +299,8 @@ impl RemoteCib {
     }
 }
 
-const LOG_IN: &CStr = c"cib_tls_signon";
-const PERFORM: &CStr = c"cib_remote_perform_op";
-
 /// Discards late replies to synchronous requests. Returns whether the connection is still open.
-fn discard_late_replies(remote: &RefCell<Remote>, _watched: &Watched) -> bool {
+fn discard_late_replies(_cib: &Connection, remote: &RefCell<Remote>, _is_live: &dyn Fn() -> bool) -> bool {
     let Ok(mut remote) = remote.try_borrow_mut() else { return true };
     loop {
         match remote.try_receive() {
@@ -274,7 +318,7 @@ fn discard_late_replies(remote: &RefCell<Remote>, _watched: &Watched) -> bool {
 }
 
 /// Delivers events and replies to asynchronous requests. Returns whether the connection is still open.
-fn deliver_events(remote: &RefCell<Remote>, watched: &Watched) -> bool {
+fn deliver_events(cib: &Connection, remote: &RefCell<Remote>, is_live: &dyn Fn() -> bool) -> bool {
     loop {
         let received = match remote.try_borrow_mut() {
             Ok(mut remote) => remote.try_receive(),
@@ -283,12 +327,11 @@ fn deliver_events(remote: &RefCell<Remote>, watched: &Watched) -> bool {
         match received {
             Ok(Some(text)) => {
                 let Some(message) = parse(&text) else { continue };
-                // SAFETY: the `cib_t` is live as long as it is watched
-                unsafe { dispatch(watched.cib(), message, &|| watched.is_live()) };
-                if !watched.is_live() {
+                dispatch(cib, message, is_live);
+                if !is_live() {
                     return false;
                 }
-                if capi_ffi::pacemaker::is_unwinding() {
+                if is_unwinding() {
                     return true;
                 }
             }
@@ -298,235 +341,37 @@ fn deliver_events(remote: &RefCell<Remote>, watched: &Watched) -> bool {
     }
 }
 
-/// Closes both connections after one of them was lost. Does not change the state of the `cib_t`.
-///
-/// # Safety
-/// `cib` is of this library.
-unsafe fn on_connection_lost(cib: *mut Cib) {
-    log!(Error, c"cib_remote_connection_destroy", "Connection destroyed");
-    // SAFETY: the caller's contract, passed on
-    if let Some(own) = unsafe { RemoteCib::of(cib) } {
-        own.close();
-    }
-}
-
-/// Calls `handler` for the input of the connection that `link` selects, outside the main loop. Returns 0, or -1 if the
-/// connection has ended.
-///
-/// # Safety
-/// `cib` is of this library.
-unsafe fn run_handler(
-    cib: *mut Cib,
-    link: impl Fn(&RemoteCib) -> &Link,
-    handler: fn(&RefCell<Remote>, &Watched) -> bool,
-) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    let Some(link) = (unsafe { RemoteCib::of(cib) }).map(link) else { return -1 };
-    let (remote, watched) = (link.remote(), link.watch.borrow().as_ref().map(Watch::watched));
-    match (remote, watched) {
-        (Ok(remote), Some(watched)) if handler(&remote, &watched) => 0,
-        _ => -1,
-    }
-}
-
-/// Gives the ids that the manager has assigned to the two connections (`client_id()`).
-#[entry(on_panic = EINVAL)]
-pub(crate) unsafe extern "C-unwind" fn client_ids(
-    cib: *const Cib,
-    for_async: *mut *const c_char,
-    for_sync: *mut *const c_char,
-) -> c_int {
-    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-    unsafe {
-        let Some(own) = RemoteCib::of(cib) else { return EINVAL };
-        object::report_ids(
-            [for_async, for_sync],
-            [own.events.registration.client_id(), own.command.registration.client_id()],
-        )
-    }
-}
-
-/// Creates a connection to another host's manager. Without a password, the user is asked for one at sign-on.
-///
-/// # Safety
-/// The texts are null or strings.
-#[entry(on_panic = null_mut())]
-#[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn cib_remote_new(
-    server: *const c_char,
-    user: *const c_char,
-    password: *const c_char,
-    port: c_int,
-    encrypted: gboolean,
-) -> *mut Cib {
-    // SAFETY: null or strings, by the caller's contract
-    let (server, user, password) = unsafe { (text(server), text(user), text(password)) };
-    new_handle(Address { server, user, password, port, encrypted: encrypted != GFALSE })
-}
-
-/// Signs on (`signon()` of remote variants). Ignores `kind`: the connection is always for commands.
-///
-/// # Safety
-/// `cib` is null or of this library; `name` is null or a string.
-#[entry(on_panic = ENOTCONN, exported_if = not(pacemaker_3))]
-#[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn cib_remote_signon(cib: *mut Cib, name: *const c_char, _kind: c_uint) -> c_int {
-    const FUNCTION: &CStr = c"cib_remote_signon";
-    // SAFETY: the caller's contract, passed on
-    let (Some(own), name) = (unsafe { (RemoteCib::of(cib), client_name(name)) }) else { return EINVAL };
-    // SAFETY: of this library; the output object is live as long as the tool uses the `cib_t`
-    let signed_on = unsafe { own.sign_on(cib, name.as_deref()) };
-    let (server, port) = (own.address.server.as_deref().unwrap_or("(null)"), own.address.port);
-    let name = name.as_deref().unwrap_or("(null)");
-    match signed_on {
-        Ok(()) => {
-            log!(Info, FUNCTION, "Opened connection to {server}:{port} for {name}");
-            // SAFETY: of this library
-            unsafe {
-                (*cib).state = state::CONNECTED_COMMAND;
-                (*cib).kind = connection::COMMAND;
-            }
-            0
-        }
-        Err(code) => {
-            own.close();
-            log!(Info, FUNCTION, "Connection to {server}:{port} for {name} failed: {}", results::describe(code));
-            code
-        }
-    }
-}
-
-/// Signs off (`signoff()` of remote variants).
-///
-/// # Safety
-/// `cib` is null or of this library.
-#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
-#[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn cib_remote_signoff(cib: *mut Cib) -> c_int {
-    log!(Debug, c"cib_remote_signoff", "Disconnecting from the CIB manager");
-    // SAFETY: the caller's contract, passed on
-    let Some(own) = (unsafe { RemoteCib::of(cib) }) else { return EINVAL };
-    own.close();
-    // SAFETY: of this library
-    unsafe { object::set_signed_off(cib) };
-    0
-}
-
-/// Signs off and frees the `cib_t` (`free()` of remote variants).
-///
-/// # Safety
-/// `cib` is null or of this library. It is not used any more.
-#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
-#[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn cib_remote_free(cib: *mut Cib) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    unsafe {
-        let Some(own) = RemoteCib::of(cib) else { return EINVAL };
-        own.close();
-        drop(Box::from_raw((*cib).own.cast::<RemoteCib>()));
-        object::free(cib);
-    }
-    0
-}
-
-/// Sends a request of a remote variant. Returns its result, or the call id of an asynchronous request. For pacemaker 2.1,
-/// `user` counts only after `set_user()`.
-///
-/// # Safety
-/// As `cib_internal_op()`.
-#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
-#[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn cib_remote_perform_op(
-    cib: *mut Cib,
-    operation: *const c_char,
-    host: *const c_char,
-    section: *const c_char,
-    data: *mut XmlNode,
-    output: *mut *mut XmlNode,
-    options: c_int,
-    user: *const c_char,
-) -> c_int {
-    // SAFETY: crm/cib/internal.h: a `cib_t`, strings and a node that may be null, and a place for the output
-    unsafe {
-        let Some(own) = RemoteCib::of(cib) else { return EINVAL };
-        let user = if cfg!(pacemaker_3) || !(*cib).user.is_null() { user } else { std::ptr::null() };
-        let command = read_command(operation, host, section, data, options, user);
-        perform_for_caller(cib, PERFORM, command, output, |cib, command| own.perform(cib, command))
-    }
+/// Calls a function with a connection's variant. Returns `None` for null and for other variants.
+fn with_remote<T>(cib: Handle<Cib>, function: impl FnOnce(&RemoteCib, &Connection) -> T) -> Option<T> {
+    let cib = cib.state()?;
+    Some(function(cib.variant_as()?, &cib))
 }
 
 /// Handles input on the connection for events. Returns 0, or -1 if the connection has ended.
-///
-/// # Safety
-/// `cib` is null or of this library.
 #[entry(on_panic = -1, exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn cib_remote_callback_dispatch(cib: gpointer) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    unsafe { run_handler(cib.cast(), |own| &own.events, deliver_events) }
+unsafe extern "C-unwind" fn cib_remote_callback_dispatch(cib: Handle<Cib>) -> c_int {
+    with_remote(cib, |remote, cib| remote.events.handle_input(cib, deliver_events)).unwrap_or(-1)
 }
 
 /// Handles input on the connection for synchronous requests. Returns 0, or -1 if the connection has ended.
-///
-/// # Safety
-/// As `cib_remote_callback_dispatch()`.
 #[entry(on_panic = -1, exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn cib_remote_command_dispatch(cib: gpointer) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    unsafe { run_handler(cib.cast(), |own| &own.command, discard_late_replies) }
+unsafe extern "C-unwind" fn cib_remote_command_dispatch(cib: Handle<Cib>) -> c_int {
+    with_remote(cib, |remote, cib| remote.command.handle_input(cib, discard_late_replies)).unwrap_or(-1)
 }
 
 /// Handles a lost connection.
-///
-/// # Safety
-/// As `cib_remote_callback_dispatch()`.
 #[entry(exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn cib_remote_connection_destroy(cib: gpointer) {
-    // SAFETY: the caller's contract, passed on
-    unsafe { on_connection_lost(cib.cast()) };
-}
-
-/// Returns the descriptor of the connection for events, or 0 if there is none.
-#[cfg(not(pacemaker_3))]
-#[entry(on_panic = EINVAL)]
-pub(crate) unsafe extern "C-unwind" fn inputfd(cib: *mut Cib) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    let remote = unsafe { RemoteCib::of(cib) }.and_then(|own| own.events.remote().ok());
-    remote.and_then(|remote| remote.try_borrow().ok().map(|remote| remote.fd())).unwrap_or(0)
-}
-
-/// Subscribes to an event, or unsubscribes if `enabled` is 0. Returns 0 even if the message was not sent.
-#[entry(on_panic = EINVAL)]
-pub(crate) unsafe extern "C-unwind" fn register_notification(
-    cib: *mut Cib,
-    event: *const c_char,
-    enabled: c_int,
-) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    let (Some(own), event) = (unsafe { (RemoteCib::of(cib), text(event)) }) else { return EINVAL };
-    if let Some(session) = own.events.registration.session() {
-        own.events.send(&session.subscribe(event.as_deref(), enabled != 0));
-    }
-    0
-}
-
-/// Returns `-EPROTONOSUPPORT`: remote variants do not report a lost connection.
-#[entry(on_panic = UNSUPPORTED)]
-pub(crate) unsafe extern "C-unwind" fn set_connection_dnotify(_cib: *mut Cib, _notify: Option<Dnotify>) -> c_int {
-    UNSUPPORTED
+unsafe extern "C-unwind" fn cib_remote_connection_destroy(cib: Handle<Cib>) {
+    with_remote(cib, RemoteCib::handle_loss);
 }
 
 /// Sets the output object that prompts for the password of a remote connection. Does nothing for other variants.
-///
-/// # Safety
-/// `cib` is null or of this library. The object is live as long as the `cib_t` is signed on.
 #[entry(exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn cib__set_output(cib: *mut Cib, out: *mut OutputObject) {
-    // SAFETY: the caller's contract, passed on
-    if let Some(own) = unsafe { RemoteCib::of(cib) } {
-        own.output.set(out);
-    }
+unsafe extern "C-unwind" fn cib__set_output(cib: Handle<Cib>, out: ToolOutput) {
+    let prompter = if out.is_null() { Printer::CONSOLE } else { out.into() };
+    with_remote(cib, |remote, _| remote.prompter.set(prompter));
 }

@@ -3,17 +3,15 @@
 //! The call counter and the open calls are not in the session, because callers can see them: in `cib_t`, and through
 //! `cib__lookup_id()`. The session therefore never changes after its welcome, and callbacks and signal handlers can share it.
 
-use crate::convert::{EINVAL, ENOTCONN, c_text, set, set_with, to_c_node};
-use crate::types::{Cib, state};
-use capi_ffi::pacemaker::log;
+use capi_ffi::Text;
+use capi_ffi::pacemaker::{c_text, find_symbol, text};
 use core_xml::{Document, Form};
-use pacemaker_client::cib::{Command, Mismatch, Reply, Session};
+use pacemaker_client::cib::{Mismatch, Session};
 use pacemaker_client::session::Request;
 use std::cell::RefCell;
-use std::ffi::{CStr, CString, c_char, c_int};
-use std::ptr::{null, null_mut};
+use std::ffi::{CString, c_char};
+use std::ptr::null;
 use std::rc::Rc;
-use sys_xml::node::XmlNode;
 
 /// A connection's session, once the manager has welcomed it.
 #[derive(Default)]
@@ -50,47 +48,14 @@ pub(crate) fn text_of(request: &Request) -> Vec<u8> {
     if request.is_verbatim { message.direct_text() } else { message.text(message.root(), Form::Compact).into_bytes() }
 }
 
-/// How a request has ended for its caller.
-pub(crate) enum Outcome {
-    /// With this code and no output: the call id of an asynchronous request, 0, or a negative errno.
-    Code(c_int),
-    /// With the manager's reply.
-    Replied(Reply),
+/// Returns the name under which a client registers. Pacemaker 3.0 has the program's name as the default.
+pub(crate) fn client_name(name: Text) -> Option<String> {
+    name.owned().or_else(|| cfg!(pacemaker_3).then(|| system_name().unwrap_or_else(|| "client".to_owned())))
 }
 
-/// Does what both variants do around a request: checks the state, passes `command` to `perform`, and hands out the output.
-/// `command` is `None` if the caller has named no operation. `function` is for the log.
-///
-/// # Safety
-/// `cib` is of this library. `output` is null or valid for a write. `perform` runs none of the caller's callbacks.
-pub(crate) unsafe fn perform_for_caller(
-    cib: *mut Cib,
-    function: &'static CStr,
-    command: Option<Command>,
-    output: *mut *mut XmlNode,
-    perform: impl FnOnce(&mut Cib, &Command) -> Outcome,
-) -> c_int {
-    // SAFETY: of this library, and no callback can use or free it meanwhile
-    let cib = unsafe { &mut *cib };
-    if cib.state == state::DISCONNECTED {
-        return ENOTCONN;
-    }
-
-    // SAFETY: null or valid for a write
-    unsafe { set(output, null_mut()) };
-    let Some(command) = command else {
-        log!(Error, function, "No operation specified");
-        return EINVAL;
-    };
-
-    match perform(cib, &command) {
-        Outcome::Code(code) => code,
-        Outcome::Replied(reply) => {
-            if let Some(found) = reply.output() {
-                // SAFETY: null or valid for a write
-                unsafe { set_with(output, || to_c_node(&found)) };
-            }
-            reply.rc()
-        }
-    }
+/// Returns the program's name as libcrmcommon knows it, or `None` without libcrmcommon.
+pub(crate) fn system_name() -> Option<String> {
+    let variable = find_symbol(c"crm_system_name")?.cast::<*const c_char>();
+    // SAFETY: crm/crm.h: the variable is null or a string
+    unsafe { text(variable.read()) }
 }

@@ -1,71 +1,59 @@
-//! Watches a connection's descriptor in the GLib main loop.
+//! Watches a connection's descriptor in the GLib main loop, and passes its messages to the caller's callbacks.
 
-use crate::types::Cib;
+use crate::connection::Connection;
+use crate::xml::Tree;
+use crate::{notifications, replies};
+use capi_ffi::pacemaker::{Watch, Watched, log};
+use core_messages::cib::TYPE;
+use core_xml::Document;
+use pacemaker_client::cib::Event;
 use std::cell::Cell;
 use std::os::fd::RawFd;
-use std::ptr::null_mut;
-use std::rc::Rc;
+use std::rc::{Rc, Weak};
 
-/// A descriptor in the main loop. It is removed on drop.
-pub(crate) struct Watch {
-    watched: Rc<Watched>,
-    _source: capi_ffi::pacemaker::Watch,
+/// A connection, and the function that handles its input.
+struct Reader<F> {
+    cib: Weak<Connection>,
+    read: F,
 }
 
-/// The connection of a descriptor, and its handlers.
-pub(crate) struct Watched {
-    /// Null once the connection has ended, because the `cib_t` may be freed then.
-    cib: Cell<*mut Cib>,
-    ready: Box<Ready>,
-    lost: unsafe fn(*mut Cib),
-}
-
-/// A function that handles input. Returns whether the connection is still open.
-pub(crate) type Ready = dyn Fn(&Watched) -> bool;
-
-impl Watched {
-    /// Returns the live connection, or null if it has ended.
-    pub(crate) fn cib(&self) -> *mut Cib {
-        self.cib.get()
-    }
-
-    /// Returns whether the connection is still watched. After that, the `cib_t` may have been freed.
-    pub(crate) fn is_live(&self) -> bool {
-        !self.cib.get().is_null()
-    }
-}
-
-impl capi_ffi::pacemaker::Watched for Watched {
-    fn readable(&self, _live: &Cell<bool>) -> bool {
-        (self.ready)(self)
+impl<F: Fn(&Connection, &Cell<bool>) -> bool> Watched for Reader<F> {
+    fn readable(&self, is_watched: &Cell<bool>) -> bool {
+        self.cib.upgrade().is_some_and(|cib| (self.read)(&cib, is_watched))
     }
 
     fn ended(&self) {
-        let cib = self.cib.replace(null_mut());
-        if !cib.is_null() {
-            // SAFETY: live: the watch is dropped before the `cib_t` is freed
-            unsafe { (self.lost)(cib) };
+        if let Some(cib) = self.cib.upgrade()
+            && let Some(variant) = cib.variant()
+        {
+            variant.handle_loss(&cib);
         }
     }
 }
 
-impl Watch {
-    /// Watches a connection's descriptor. Both must stay valid until this object is dropped or `lost` is called, which happens
-    /// when the connection ends on its own.
-    pub(crate) fn new(cib: *mut Cib, fd: RawFd, ready: Box<Ready>, lost: unsafe fn(*mut Cib)) -> Watch {
-        let watched = Rc::new(Watched { cib: Cell::new(cib), ready, lost });
-        let source = capi_ffi::pacemaker::Watch::new(fd, Rc::clone(&watched) as Rc<dyn capi_ffi::pacemaker::Watched>);
-        Watch { watched, _source: source }
-    }
-
-    /// Returns the connection and its handlers, for callers outside the main loop.
-    pub(crate) fn watched(&self) -> Rc<Watched> {
-        Rc::clone(&self.watched)
-    }
+/// Calls `read` when the descriptor has input, with a flag that turns false when a callback drops the watch. If `read` returns
+/// false or the peer disconnects, the variant handles the loss.
+pub(crate) fn watch(
+    cib: &Rc<Connection>,
+    descriptor: RawFd,
+    read: impl Fn(&Connection, &Cell<bool>) -> bool + 'static,
+) -> Watch {
+    Watch::new(descriptor, Rc::new(Reader { cib: Rc::downgrade(cib), read }))
 }
 
-impl Drop for Watch {
-    fn drop(&mut self) {
-        self.watched.cib.set(null_mut());
+/// Passes a reply or a notification to its callbacks. A callback may sign off or free the connection; then `is_live` returns
+/// false, and the remaining callbacks are skipped.
+pub(crate) fn dispatch(cib: &Connection, message: Document, is_live: &dyn Fn() -> bool) {
+    let tree = Tree::of(&message);
+    // SAFETY: crm/cib.h: the XML that a callback gets is freed when it returns, so it keeps no node
+    let root = tree.as_ref().map(|tree| unsafe { tree.root() });
+
+    match Event::of(message) {
+        Event::Answer(..) | Event::Unclaimed(_) => replies::deliver(Some(cib), root, 0, 0),
+        Event::Changed(_) | Event::Notification(_) => notifications::deliver(cib, root, is_live),
+        Event::Unknown(message) => {
+            let kind = message.attribute(message.root(), TYPE).unwrap_or("(null)");
+            log!(Error, c"cib_native_dispatch_internal", "Unknown message type: {kind}");
+        }
     }
 }
