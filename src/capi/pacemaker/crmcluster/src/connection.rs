@@ -3,8 +3,9 @@
 //! However a connection ends, its source and its handle are gone before the owner's `destroy` runs, so that may connect again.
 
 use crate::{
+    callbacks::Destroy,
     cpg::Cpg,
-    foreign::{self, Cluster, Destroy, GroupName, Handle, SourceCallbacks},
+    foreign::{self, GroupName, Handle, Owner, SourceCallbacks},
     process_wide::ProcessWide,
 };
 use capi_ffi::{call, entry, log, pacemaker::Source};
@@ -26,11 +27,7 @@ const DISPATCH_ONE: c_uint = 1;
 /// The connections that have not ended, the oldest first.
 static CONNECTIONS: ProcessWide<Vec<Connection>> = ProcessWide::new(Vec::new());
 /// The timers that call `destroy` after a disconnection.
-static FAREWELLS: ProcessWide<Vec<(*mut Cluster, Source)>> = ProcessWide::new(Vec::new());
-
-/// The address and the size of the message that a callback has now.
-#[cfg(not(pacemaker_3))]
-pub(crate) static DELIVERED: ProcessWide<(*const c_void, usize)> = ProcessWide::new((std::ptr::null(), 0));
+static FAREWELLS: ProcessWide<Vec<(Owner, Source)>> = ProcessWide::new(Vec::new());
 
 /// A process's membership in a group.
 #[derive(Clone, Copy, Debug)]
@@ -38,14 +35,14 @@ pub(crate) struct Connection {
     /// The data of the source. A source can outlive its connection until its callback returns.
     serial: usize,
     /// The caller's structure, which lives until the caller disconnects or `destroy` is called.
-    pub(crate) owner: *mut Cluster,
+    pub(crate) owner: Owner,
     pub(crate) handle: Handle,
     pub(crate) group: GroupName,
     /// The local node's id.
     #[cfg(not(pacemaker_3))]
     pub(crate) node: u32,
     #[cfg(not(pacemaker_3))]
-    pub(crate) deliver: Option<foreign::Deliver>,
+    pub(crate) deliver: Option<crate::callbacks::Deliver>,
     destroy: Option<Destroy>,
     /// The `mainloop_io_t`.
     source: *mut c_void,
@@ -61,40 +58,13 @@ fn group_name(program: &str) -> GroupName {
     GroupName { length: length as u32 + 1, ..group }
 }
 
-/// Returns callbacks that note each message's size. `pcmk_message_common_cs()` is not given it, and must not trust the sender.
-#[cfg(not(pacemaker_3))]
-fn with_checked_sizes(callbacks: foreign::Callbacks) -> foreign::Callbacks {
-    foreign::Callbacks { deliver: callbacks.deliver.and(Some(deliver)), ..callbacks }
-}
-
-/// Passes a message to the user's callback. It owns nothing, so that exceptions may pass through it.
-#[cfg(not(pacemaker_3))]
-unsafe extern "C-unwind" fn deliver(
-    handle: Handle,
-    group: *const GroupName,
-    node: u32,
-    pid: u32,
-    message: *mut c_void,
-    size: usize,
-) {
-    if let Some(deliver) = find(|connection| connection.handle == handle).and_then(|found| found.deliver) {
-        let outer = DELIVERED.with(|current| std::mem::replace(current, (message, size)));
-        // SAFETY: the user's function gets libcpg's arguments
-        unsafe { deliver(handle, group, node, pid, message, size) };
-        DELIVERED.with(|current| *current = outer);
-    }
-}
-
 /// Joins the program's group. Logs the reason and returns `None` if this fails.
-///
-/// # Safety
-/// `owner` is a structure as `crm/cluster.h` describes it, which lives as long as the connection.
-pub(crate) unsafe fn join(owner: *mut Cluster) -> Option<Connection> {
-    // SAFETY: the caller's contract
-    let (callbacks, destroy) = unsafe { ((*owner).callbacks, (*owner).destroy) };
+pub(crate) fn join(owner: Owner) -> Option<Connection> {
+    let callbacks = owner.callbacks.get();
     #[cfg(not(pacemaker_3))]
-    let (deliver, callbacks) = (callbacks.deliver, with_checked_sizes(callbacks));
-    let cpg = Cpg::open(Some(callbacks), ATTEMPTS)?;
+    let callbacks = crate::callbacks::sizes::noted(callbacks);
+
+    let cpg = Cpg::open(callbacks, ATTEMPTS)?;
     #[cfg(not(pacemaker_3))]
     let node = crate::identity::local_id(cpg.handle)?;
     let program = foreign::system_name();
@@ -122,8 +92,8 @@ pub(crate) unsafe fn join(owner: *mut Cluster) -> Option<Connection> {
         #[cfg(not(pacemaker_3))]
         node,
         #[cfg(not(pacemaker_3))]
-        deliver,
-        destroy,
+        deliver: owner.callbacks.get().deliver,
+        destroy: owner.destroy.get(),
         source,
         is_evicted: false,
     };
@@ -134,8 +104,8 @@ pub(crate) unsafe fn join(owner: *mut Cluster) -> Option<Connection> {
 }
 
 /// Leaves the group. The main loop then calls `destroy`, unless the owner connects again before.
-pub(crate) fn leave(owner: *mut Cluster) {
-    let Some(connection) = take(|connection| connection.owner == owner) else {
+pub(crate) fn leave(owner: Option<Owner>) {
+    let Some(connection) = take(|connection| Some(connection.owner) == owner) else {
         log!(Info, c"cluster_disconnect_cpg", "No CPG connection");
         return;
     };
@@ -144,14 +114,14 @@ pub(crate) fn leave(owner: *mut Cluster) {
     foreign::cpg_leave(connection.handle, &connection.group);
     connection.close();
     let timer = Source::after(0, move || {
-        cancel_farewell(owner);
+        cancel_farewell(connection.owner);
         connection.call_destroy();
     });
-    FAREWELLS.with(|all| all.push((owner, timer)));
+    FAREWELLS.with(|all| all.push((connection.owner, timer)));
 }
 
 /// Keeps `destroy` from being called for an earlier disconnection.
-pub(crate) fn cancel_farewell(owner: *mut Cluster) {
+pub(crate) fn cancel_farewell(owner: Owner) {
     FAREWELLS.with(|all| all.retain(|(other, _)| *other != owner));
 }
 
@@ -175,16 +145,12 @@ impl Connection {
     fn close(self) {
         foreign::cpg_finalize(self.handle);
         #[cfg(not(pacemaker_3))]
-        // SAFETY: the owner lives as long as the connection
-        unsafe {
-            (*self.owner).handle = 0;
-        }
+        self.owner.handle.set(0);
     }
 
     fn call_destroy(self) {
         if let Some(destroy) = self.destroy {
-            // SAFETY: the user's function gets the user's pointer
-            call(|| unsafe { destroy(self.owner.cast()) });
+            destroy.call(self.owner);
         }
     }
 }

@@ -1,10 +1,11 @@
 //! A connection to corosync that is in no group yet.
 
-use crate::foreign::{self, Callbacks, Handle};
+use crate::callbacks::Callbacks;
+use crate::foreign::{self, Handle};
 use capi_ffi::log;
 use core_types::CsError;
 use pacemaker_client::cluster::retry_while_busy;
-use std::{ffi::c_int, ptr::null_mut};
+use std::ffi::c_int;
 
 /// A handle of libcpg that is finalized on drop.
 #[derive(Debug)]
@@ -15,11 +16,9 @@ pub(crate) struct Cpg {
 
 impl Cpg {
     /// Connects to corosync, and checks that it runs as root. Logs the reason and returns `None` if this fails.
-    pub(crate) fn open(callbacks: Option<Callbacks>, attempts: u32) -> Option<Cpg> {
-        let callbacks = callbacks.unwrap_or(Callbacks { deliver: None, change: None });
+    pub(crate) fn open(callbacks: Callbacks, attempts: u32) -> Option<Cpg> {
         let mut handle = 0;
-        // SAFETY: cpg_initialize(3): a place for the handle, and callbacks of the right types
-        let initialize = || CsError::check(unsafe { foreign::cpg_initialize(&mut handle, &callbacks) });
+        let initialize = || CsError::check(foreign::cpg_initialize(&mut handle, &callbacks));
         if let Err(error) = retry_while_busy(attempts, initialize) {
             log!(Error, c"cluster_connect_cpg", "Could not connect to the CPG API: {error}");
             return None;
@@ -27,8 +26,7 @@ impl Cpg {
         let mut cpg = Cpg { handle, fd: -1 };
         // a failure leaves a descriptor that is not authentic
         foreign::cpg_fd_get(handle, &mut cpg.fd);
-        // SAFETY: crm_ipc_is_authentic_process(): the places may be null
-        if unsafe { foreign::crm_ipc_is_authentic_process(cpg.fd, 0, 0, null_mut(), null_mut(), null_mut()) } <= 0 {
+        if foreign::crm_ipc_is_authentic_process(cpg.fd, 0, 0, None, None, None) <= 0 {
             log!(Error, c"cluster_connect_cpg", "CPG provider is not authentic");
             return None;
         }

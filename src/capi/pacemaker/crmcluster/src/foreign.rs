@@ -1,32 +1,17 @@
 //! The parts of libcpg and libcrmcommon that the library uses (`corosync/cpg.h`, `crm/common/`).
 
+use crate::callbacks::{Callbacks, Destroy};
+use capi_ffi::Out;
 use glib_sys::gpointer;
-use std::ffi::{c_char, c_int, c_uint, c_void};
+use std::{
+    cell::Cell,
+    ffi::{c_char, c_int, c_uint, c_void},
+    ops::Deref,
+    ptr::NonNull,
+};
 
 /// `cpg_handle_t`. 0 is none.
 pub(crate) type Handle = u64;
-
-/// `cpg_deliver_fn_t`.
-pub(crate) type Deliver = unsafe extern "C-unwind" fn(Handle, *const GroupName, u32, u32, *mut c_void, usize);
-
-/// `cpg_confchg_fn_t`, which only libcpg calls.
-pub(crate) type GroupChange = unsafe extern "C-unwind" fn(
-    Handle,
-    *const GroupName,
-    *const Address,
-    usize,
-    *const Address,
-    usize,
-    *const Address,
-    usize,
-);
-
-/// `struct cpg_address`.
-#[repr(C)]
-pub(crate) struct Address([u8; 0]);
-
-/// The function that the main loop calls when a source has ended.
-pub(crate) type Destroy = unsafe extern "C-unwind" fn(gpointer);
 
 /// `crm_cluster_t` or `pcmk_cluster_t`. Callers may allocate it themselves.
 #[repr(C)]
@@ -37,17 +22,38 @@ pub(crate) struct Cluster {
     private: *mut c_void,
     /// This and the next string belong to the caller.
     #[cfg(not(pacemaker_3))]
-    pub(crate) uuid: *mut c_char,
+    pub(crate) uuid: Cell<*mut c_char>,
     #[cfg(not(pacemaker_3))]
-    pub(crate) name: *mut c_char,
+    pub(crate) name: Cell<*mut c_char>,
     #[cfg(not(pacemaker_3))]
-    pub(crate) node: u32,
-    pub(crate) destroy: Option<Destroy>,
+    pub(crate) node: Cell<u32>,
+    pub(crate) destroy: Cell<Option<Destroy>>,
     #[cfg(not(pacemaker_3))]
-    pub(crate) group: GroupName,
-    pub(crate) callbacks: Callbacks,
+    pub(crate) group: Cell<GroupName>,
+    pub(crate) callbacks: Cell<Callbacks>,
     #[cfg(not(pacemaker_3))]
-    pub(crate) handle: Handle,
+    pub(crate) handle: Cell<Handle>,
+}
+
+/// A caller's structure that it frees only when it is no longer connected. Only C callers create one, and `Option<Owner>` has the
+/// ABI of a pointer.
+#[repr(transparent)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Owner(NonNull<Cluster>);
+
+impl Owner {
+    pub(crate) fn as_ptr(self) -> *mut Cluster {
+        self.0.as_ptr()
+    }
+}
+
+impl Deref for Owner {
+    type Target = Cluster;
+
+    fn deref(&self) -> &Cluster {
+        // SAFETY: it lives during an entry point and as long as its connection; callbacks may write its fields, which are cells
+        unsafe { self.0.as_ref() }
+    }
 }
 
 /// `struct cpg_name`.
@@ -58,23 +64,15 @@ pub(crate) struct GroupName {
     pub(crate) value: [u8; 128],
 }
 
-/// `cpg_callbacks_t`.
-#[repr(C)]
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Callbacks {
-    pub(crate) deliver: Option<Deliver>,
-    pub(crate) change: Option<GroupChange>,
-}
-
 /// `struct mainloop_fd_callbacks`.
 #[repr(C)]
 pub(crate) struct SourceCallbacks {
     pub(crate) dispatch: unsafe extern "C-unwind" fn(gpointer) -> c_int,
-    pub(crate) destroy: Destroy,
+    pub(crate) destroy: unsafe extern "C-unwind" fn(gpointer),
 }
 
 unsafe extern "C-unwind" {
-    pub(crate) fn cpg_initialize(handle: *mut Handle, callbacks: *const Callbacks) -> c_int;
+    pub(crate) safe fn cpg_initialize(handle: &mut Handle, callbacks: &Callbacks) -> c_int;
     pub(crate) safe fn cpg_finalize(handle: Handle) -> c_int;
     pub(crate) safe fn cpg_fd_get(handle: Handle, fd: &mut c_int) -> c_int;
     #[cfg(not(pacemaker_3))]
@@ -83,15 +81,18 @@ unsafe extern "C-unwind" {
     pub(crate) safe fn cpg_leave(handle: Handle, group: &GroupName) -> c_int;
     pub(crate) safe fn cpg_dispatch(handle: Handle, how: c_uint) -> c_int;
 
-    pub(crate) static mut crm_system_name: *const c_char;
+    #[cfg(not(pacemaker_3))]
+    pub(crate) safe fn time(place: Out<libc::time_t>) -> libc::time_t;
+
+    static mut crm_system_name: *const c_char;
     pub(crate) safe fn crm_exit(code: c_uint) -> !;
-    pub(crate) fn crm_ipc_is_authentic_process(
+    pub(crate) safe fn crm_ipc_is_authentic_process(
         socket: c_int,
         user: libc::uid_t,
         group: libc::gid_t,
-        found_process: *mut libc::pid_t,
-        found_user: *mut libc::uid_t,
-        found_group: *mut libc::gid_t,
+        found_process: Out<libc::pid_t>,
+        found_user: Out<libc::uid_t>,
+        found_group: Out<libc::gid_t>,
     ) -> c_int;
     pub(crate) fn mainloop_add_fd(
         name: *const c_char,
@@ -105,6 +106,6 @@ unsafe extern "C-unwind" {
 
 /// Returns the program's name. Programs assign it at any time.
 pub(crate) fn system_name() -> Option<String> {
-    // SAFETY: null or a string (crm/crm.h)
+    // SAFETY: crm/crm.h: the variable is null or a string
     unsafe { capi_ffi::pacemaker::text(crm_system_name) }
 }

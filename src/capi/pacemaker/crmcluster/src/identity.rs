@@ -1,6 +1,7 @@
 //! The id of the local node, and the names of nodes according to corosync.
 
 use crate::{
+    callbacks::Callbacks,
     cpg::Cpg,
     foreign::{self, Handle},
     layer::is_corosync,
@@ -36,7 +37,7 @@ pub(crate) fn local_id(handle: Handle) -> Option<u32> {
     static ID: OnceLock<u32> = OnceLock::new();
     let id = match ID.get() {
         Some(id) => *id,
-        None if handle == 0 => ask_local_node(Cpg::open(None, NAME_ATTEMPTS)?.handle)?,
+        None if handle == 0 => ask_local_node(Cpg::open(Callbacks::default(), NAME_ATTEMPTS)?.handle)?,
         None => ask_local_node(handle)?,
     };
     Some(*ID.get_or_init(|| id))

@@ -5,9 +5,10 @@
 //! library blocks or spins, so it starts no thread and only waits while corosync is busy.
 //!
 //! # Safety
-//! All exported functions have one contract: each pointer is null, or valid for what `crm/cluster.h` says. Strings end with NUL. Only
-//! one thread at a time uses the library.
+//! All exported functions have one contract: each argument is what its type says, and only one thread at a time uses the
+//! library.
 
+mod callbacks;
 mod cluster;
 mod connection;
 mod cpg;

@@ -2,20 +2,19 @@
 
 use crate::{
     connection,
-    foreign::{GroupName, Handle},
+    foreign::{self, GroupName, Handle},
     identity::{local_id, log_line},
     nodes,
     peer::{LOST, MEMBER, Peer},
     process_wide::ProcessWide,
 };
-use capi_ffi::{entry, log};
+use capi_ffi::{In, entry, log};
 use core_corosync_messages::cpg::Address;
 use core_peers::{Change, Host, Members};
 use core_types::text::from_bytes;
 use glib_sys::gboolean;
 use std::{
     process,
-    ptr::null_mut,
     sync::atomic::{AtomicBool, Ordering},
 };
 
@@ -40,7 +39,7 @@ pub(crate) struct Process {
 /// # Safety
 /// `list` has `count` entries.
 unsafe fn addresses(list: *const Process, count: usize) -> Vec<Address> {
-    // SAFETY: the caller's contract
+    // SAFETY: the index is below `count`, so an empty list may be null
     let entries = (0..count).map(|index| unsafe { &*list.add(index) });
     entries.map(|process| Address::new(process.node, process.pid, process.reason)).collect()
 }
@@ -66,32 +65,27 @@ pub(crate) fn begin(group: &GroupName, node: u32) {
 
 /// Records that a node has a process in the group.
 fn confirm(node: u32) -> Option<()> {
-    let mut peer = nodes::get_or_add(node, None)?;
+    let peer = nodes::get_or_add(node, None)?;
     if !peer.is_in_group() {
-        peer = peer.set_in_group(true)?;
+        peer.set_in_group(true)?;
         if FOLLOWS_GROUP.load(Ordering::Relaxed) {
-            peer = peer.set_state(MEMBER)?;
+            peer.set_state(MEMBER)?;
         }
     }
     if peer.state().is_some() && !peer.has_state(MEMBER) {
-        doubt_loss(peer);
+        doubt_loss(&peer);
     }
     Some(())
 }
 
 /// Makes a lost node a member if it has been in the group for too long.
-fn doubt_loss(peer: Peer) {
-    // SAFETY: time(2) accepts null
-    let now = unsafe { libc::time(null_mut()) };
-    match peer.get().lost_since {
-        0 => peer.change(|node| node.lost_since = now),
+fn doubt_loss(peer: &Peer) {
+    let now = foreign::time(None);
+    match peer.lost_since.get() {
+        0 => peer.lost_since.set(now),
         since if now.saturating_sub(since) > DOUBT_MAX => {
-            log!(
-                Warning,
-                c"pcmk_cpg_membership",
-                "Node {} is member of the group but was believed offline",
-                peer.get().id
-            );
+            let id = peer.id.get();
+            log!(Warning, c"pcmk_cpg_membership", "Node {id} is member of the group but was believed offline");
             peer.set_state(MEMBER);
         }
         _ => {}
@@ -100,7 +94,8 @@ fn doubt_loss(peer: Peer) {
 
 /// Records that a node's last process has left the group.
 fn lose(node: u32) -> Option<()> {
-    let peer = nodes::with_id(node).filter(|peer| peer.is_in_group())?.set_in_group(false)?;
+    let peer = nodes::with_id(node).filter(|peer| peer.is_in_group())?;
+    peer.set_in_group(false)?;
     if FOLLOWS_GROUP.load(Ordering::Relaxed) && !peer.has_state(LOST) {
         nodes::reap(node, peer.set_state(LOST)?.name().as_deref());
     }
@@ -115,11 +110,14 @@ unsafe extern "C-unwind" fn crm_set_autoreap(follows_group: gboolean) {
 }
 
 /// Handles a change of the group.
+///
+/// # Safety
+/// The lists are those that libcpg has passed to the caller.
 #[entry]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_cpg_membership(
     handle: Handle,
-    group: *const GroupName,
+    group: In<GroupName>,
     members: *const Process,
     member_count: usize,
     left: *const Process,
@@ -127,9 +125,8 @@ unsafe extern "C-unwind" fn pcmk_cpg_membership(
     joined: *const Process,
     joined_count: usize,
 ) {
-    // SAFETY: null or a name
-    let Some(group) = (unsafe { group.as_ref() }).copied() else { return };
-    // SAFETY: lists of these lengths
+    let Some(&group) = group else { return };
+    // SAFETY: `cpg_confchg_fn_t` in corosync/cpg.h: each list has the length that follows it
     let [members, left, joined] =
         unsafe { [addresses(members, member_count), addresses(left, left_count), addresses(joined, joined_count)] };
     let own = local_id(handle).unwrap_or(0);

@@ -2,17 +2,18 @@
 //! or there is no connection.
 
 use crate::{
-    connection::{self, DELIVERED},
+    callbacks::sizes,
+    connection,
     foreign::{Handle, system_name},
     identity::{local_id, local_name},
     nodes,
-    peer::{Node, Peer},
+    peer::Node,
     process_wide::ProcessWide,
 };
 use capi_ffi::{
-    c_str, entry, log,
-    pacemaker::{Source, free, malloc_text},
-    set,
+    In, Out, Text, entry, log,
+    pacemaker::{CText, Source, malloc_text},
+    write_optional,
 };
 use core_messages::programs::message_kind;
 use core_peers::{
@@ -21,12 +22,12 @@ use core_peers::{
 use core_types::{CsError, text::from_bytes};
 use glib_sys::gboolean;
 use std::{
-    ffi::{c_char, c_int, c_uint, c_void},
+    ffi::{CStr, c_char, c_int, c_uint, c_void},
     process,
     ptr::null_mut,
     slice,
 };
-use sys_xml::node::XmlNode;
+use sys_xml::live;
 
 /// `crm_class_cluster`, the only class of messages.
 const CLASS: c_uint = 0;
@@ -41,7 +42,7 @@ static OUTBOX: ProcessWide<Option<Outbox>> = ProcessWide::new(None);
 static RETRY: ProcessWide<Option<Source>> = ProcessWide::new(None);
 unsafe extern "C-unwind" {
     fn cpg_mcast_joined(handle: Handle, guarantee: c_uint, parts: *const libc::iovec, count: c_uint) -> c_int;
-    fn dump_xml_unformatted(element: *const XmlNode) -> *mut c_char;
+    safe fn dump_xml_unformatted(element: Option<live::Node>) -> CText;
 }
 
 /// Passes waiting messages to the newest connection, and tries again later if some are left.
@@ -62,10 +63,9 @@ pub(crate) fn flush() {
 /// # Safety
 /// `message` is being delivered, or is complete.
 unsafe fn bytes_of<'a>(message: *const c_void) -> &'a [u8] {
-    let (delivered, size) = DELIVERED.with(|current| *current);
-    // SAFETY: the caller's contract
+    // SAFETY: libcpg has given the size of a message that is being delivered, and a complete one has a header with its size
     unsafe {
-        let size = if delivered == message { size } else { claimed_size(&*message.cast()).max(HEADER_SIZE) };
+        let size = sizes::of(message).unwrap_or_else(|| claimed_size(&*message.cast()).max(HEADER_SIZE));
         slice::from_raw_parts(message.cast(), size)
     }
 }
@@ -80,63 +80,69 @@ fn open(bytes: &[u8], handle: Handle, sender: u32) -> Result<Option<PeerMessage>
     decode(bytes, sender, &own)
 }
 
-/// Queues a text for a node, or for all.
-#[entry(on_panic = 0)]
-#[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn send_cluster_text(
-    class: c_uint,
-    content: *const c_char,
-    is_local: gboolean,
-    node: *const Node,
-    kind: c_uint,
-) -> gboolean {
+/// Queues a text for a node, or for all. Returns whether it could.
+fn queue(class: c_uint, content: Option<&CStr>, is_local: bool, to: In<Node>, kind: c_uint) -> bool {
     if class != CLASS || kind == FOR_COROSYNC {
         log!(Error, c"send_cluster_text", "Invalid message class {class} or recipient {kind}");
-        return 0;
+        return false;
     }
-    // SAFETY: null or a node, and null or a string
-    let (to, content) = unsafe { (Peer::of(node), c_str(content).unwrap_or_default()) };
-    let to = to.map(|peer| Host { node: peer.get().id, name: peer.name().unwrap_or_default().into() });
+
+    let content = content.unwrap_or_default().to_bytes();
+    let to = to.map(|peer| Host { node: peer.id.get(), name: peer.name().unwrap_or_default().into() });
     let envelope = Envelope {
         to: to.as_ref(),
         to_kind: kind,
-        is_local: is_local != 0,
+        is_local,
         from: &from_bytes(local_name().to_bytes()),
         from_kind: system_name().and_then(|name| message_kind(&name)).unwrap_or(process::id()),
         pid: process::id(),
     };
     if let Err(error) = OUTBOX.with(|outbox| outbox.get_or_insert_default().push(|id| envelope.encode(content, id))) {
         log!(Error, c"crm_cs_flush", "{error}");
-        return 0;
+        return false;
     }
     if RETRY.with(|retry| retry.is_none()) {
         flush();
     }
-    1
+    true
+}
+
+/// Queues a text for a node, or for all.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn send_cluster_text(
+    class: c_uint,
+    content: Text,
+    is_local: gboolean,
+    node: In<Node>,
+    kind: c_uint,
+) -> gboolean {
+    queue(class, content.get(), is_local != 0, node, kind).into()
 }
 
 /// Queues XML for a node, or for all.
 #[entry(on_panic = 0)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn send_cluster_message(
-    node: *const Node,
+    node: In<Node>,
     kind: c_uint,
-    content: *const XmlNode,
+    content: Option<live::Node>,
     _is_ordered: gboolean,
 ) -> gboolean {
     if !crate::layer::is_corosync() {
         return 0;
     }
-    // SAFETY: null or an element, whose text is null or a string for free(3); null or a node
-    unsafe {
-        let text = dump_xml_unformatted(content);
-        let is_queued = send_cluster_text(CLASS, text, 0, node, kind);
-        free(text);
-        is_queued
-    }
+
+    let dumped = dump_xml_unformatted(content);
+    let text = dumped.get();
+    dumped.clear();
+    queue(CLASS, text.as_deref(), false, node, kind).into()
 }
 
 /// Returns the text of a message for this node, for free(3). Adds its sender to the nodes.
+///
+/// # Safety
+/// `message` is null, is being delivered, or is complete.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_message_common_cs(
@@ -144,13 +150,13 @@ unsafe extern "C-unwind" fn pcmk_message_common_cs(
     sender: u32,
     _pid: u32,
     message: *mut c_void,
-    class: *mut u32,
-    from: *mut *const c_char,
+    class: Out<u32>,
+    from: Out<*const c_char>,
 ) -> *mut c_char {
     if message.is_null() {
         return null_mut();
     }
-    // SAFETY: a message
+    // SAFETY: not null, so being delivered or complete, as this function requires
     let bytes = unsafe { bytes_of(message) };
     let opened = open(bytes, handle, sender).unwrap_or_else(|error| {
         let total = bytes.len();
@@ -165,20 +171,17 @@ unsafe extern "C-unwind" fn pcmk_message_common_cs(
     let peer = nodes::get_or_add(if handle == 0 { 0 } else { sender }, opened.from.as_deref());
     let name = match opened.from {
         Some(_) => bytes[SENDER_NAME_AT..].as_ptr().cast(),
-        None => peer.map(|peer| peer.get().name.cast_const()).filter(|name| !name.is_null()).unwrap_or(c"".as_ptr()),
+        None => peer.map(|peer| peer.name_ptr()).filter(|name| !name.is_null()).unwrap_or(c"".as_ptr()),
     };
-    // SAFETY: null, or places for the results
-    unsafe {
-        set(class, CLASS);
-        set(from, name);
-    }
+
+    write_optional(class, CLASS);
+    write_optional(from, name);
     malloc_text(&opened.text)
 }
 
 /// Returns the number that stands for a daemon in messages, or 0.
 #[entry(on_panic = 0)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn text2msg_type(name: *const c_char) -> c_uint {
-    // SAFETY: null or a string
-    message_kind(&from_bytes(unsafe { c_str(name) }.unwrap_or_default())).unwrap_or(0)
+unsafe extern "C-unwind" fn text2msg_type(name: Text) -> c_uint {
+    message_kind(&name.decoded().unwrap_or_default()).unwrap_or(0)
 }
