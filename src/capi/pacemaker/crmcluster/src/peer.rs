@@ -5,8 +5,8 @@
 
 use crate::{foreign, process_wide::ProcessWide};
 use capi_ffi::{
-    call,
-    pacemaker::{CText, allocate, c_text, free, malloc_text},
+    Text, call,
+    pacemaker::{CText, allocate, c_text, malloc_text},
 };
 use core_types::text::to_bytes;
 use glib_sys::{GHashTable, gboolean, gconstpointer, gpointer};
@@ -62,6 +62,13 @@ enum Changed {
     Name,
     State,
     Processes,
+}
+
+/// A change of a node, with the former value.
+enum Change<'a> {
+    Name,
+    State(Text<'a>),
+    Processes(&'a u32),
 }
 
 /// The beginning of `crm_node_t`, which is all of it in 2.1.5.
@@ -198,7 +205,7 @@ impl Peer {
     /// Gives a node without a name its name.
     pub(crate) fn set_name(&self, name: &str) -> Option<&Peer> {
         self.name.set(&to_bytes(name));
-        self.report(Changed::Name, null())
+        self.report(Change::Name)
     }
 
     /// Sets the state.
@@ -210,14 +217,11 @@ impl Peer {
             return Some(self);
         }
 
-        let former = self.state.take();
+        let former = self.state.get();
         self.state.set(state.as_bytes());
         self.0.get().when_member.set(time_if(state == MEMBER));
 
-        let remaining = self.report(Changed::State, former.cast());
-        // SAFETY: null or from malloc(3), and taken out of the node above
-        unsafe { free(former) };
-        remaining
+        self.report(Change::State(former.as_deref().into()))
     }
 
     /// Records that the node's process has joined or left.
@@ -226,13 +230,18 @@ impl Peer {
         self.processes.set(if is_in { former | IN_GROUP } else { former & !IN_GROUP });
         self.0.get().when_online.set(time_if(is_in));
 
-        self.report(Changed::Processes, (&raw const former).cast())
+        self.report(Change::Processes(&former))
     }
 
-    /// Tells the status callback about a change. `former` is the old value, in the form that `crm/cluster.h` gives for it.
-    fn report(&self, changed: Changed, former: *const c_void) -> Option<&Peer> {
+    /// Tells the status callback about a change.
+    fn report(&self, change: Change) -> Option<&Peer> {
         let Some(OnChange(on_change)) = ON_CHANGE.with(|callback| *callback) else { return Some(self) };
         let table = if self.is_remote() { Table::Remote } else { Table::Cluster };
+        let (changed, former) = match change {
+            Change::Name => (Changed::Name, null()),
+            Change::State(state) => (Changed::State, state.as_ptr().cast()),
+            Change::Processes(bits) => (Changed::Processes, std::ptr::from_ref(bits).cast()),
+        };
 
         // SAFETY: `crm_set_status_callback()` in crm/cluster.h: a living node, and its former state or processes
         call(|| unsafe { on_change(changed, self.as_ptr(), former) });
