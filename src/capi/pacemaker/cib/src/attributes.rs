@@ -46,7 +46,7 @@ impl Caller {
     fn report(&self, error: &AttributeError) -> c_int {
         match error {
             AttributeError::Ambiguous(lines) => {
-                lines.iter().for_each(|line| self.printer.info(c"handle_multiples", line))
+                lines.iter().for_each(|line| self.printer.info(c"handle_multiples", line));
             }
             AttributeError::Refused(_, line) => self.printer.error(c"cib__update_node_attr", line),
             AttributeError::Other(_) => {}

@@ -24,6 +24,7 @@ struct PendingCall {
     cib: Weak<Connection>,
 }
 
+#[expect(clippy::non_send_fields_in_send_ty, reason = "the callers keep their threads apart")]
 // SAFETY: cib_overview(3): only one thread at a time uses the library
 unsafe impl Send for PendingCall {}
 
