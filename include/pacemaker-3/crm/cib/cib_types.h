@@ -26,14 +26,17 @@ enum cib_variant {
 
 enum cib_state {
 	cib_connected_command = 0,
-	cib_connected_query = 1, /* for queries only */
+	cib_connected_query = 1, /* to the local manager, with cib_query */
 	cib_disconnected = 2,
 };
 
-/* The purpose of a connection. */
+/*
+ * The purpose of a connection. Files and remote managers ignore it. Systole's local manager denies changes with cib_query, except
+ * dry runs, but upstream's carries them out.
+ */
 enum cib_conn_type {
 	cib_command = 0,
-	cib_query = 1, /* queries only */
+	cib_query = 1,
 	cib_no_connection = 2,
 	cib_command_nonblocking = 3,
 };
@@ -64,7 +67,7 @@ typedef struct cib_s cib_t;
 
 /*
  * The methods of a connection to the CIB. `call_options` is a combination of enum cib_call_options. `section` is a section's name,
- * an XPath, or NULL for the whole CIB.
+ * an XPath with cib_xpath, or NULL for the whole CIB. An unknown name stands for the whole CIB, too.
  *
  * The caller keeps `data`, also of an asynchronous call. A synchronous call overwrites `*output_data` without freeing it, and the
  * caller owns the new XML. A failed call may return XML, too, or leave the pointer unchanged: set it to NULL first, and free it
@@ -124,7 +127,7 @@ typedef struct cib_api_operations_s {
 	int (*modify)(cib_t *cib, const char *section, xmlNode *data, int call_options);
 	/* Replaces the element that has the name and id of `data`, a section, or the whole CIB. */
 	int (*replace)(cib_t *cib, const char *section, xmlNode *data, int call_options);
-	/* Removes the element that matches `data`. */
+	/* Removes the element that matches `data`. Succeeds if there is none. */
 	int (*remove)(cib_t *cib, const char *section, xmlNode *data, int call_options);
 	/* Empties the CIB. */
 	int (*erase)(cib_t *cib, xmlNode **output_data, int call_options);

@@ -18,6 +18,8 @@ use testkit::pacemaker::{AS_CLUSTER_USER, IN_CLUSTER};
 const TOOLS: &str = concat!(include_str!("session_tools.sh"), include_str!("session_native.sh"));
 /// A C program whose manager dies.
 const LOST: &str = include_str!("lost.c");
+/// A C program that makes changes over a connection for queries.
+const READ_ONLY: &str = include_str!("read_only.c");
 /// A session with the shells crm and pcs.
 const SHELLS: &str = include_str!("session_shells.sh");
 
@@ -105,6 +107,24 @@ fn manager_death_looks_the_same_in_all_combinations() {
     let folder = Folder::new("lost");
     let program = compile(&folder.0, LOST);
     compare("lost", &format!("{}{} \"sh $1/restart\"", restart(), program.display()), 30);
+}
+
+/// cib_overview(3) describes this difference.
+#[test]
+fn only_systoles_manager_denies_changes_over_a_connection_for_queries() {
+    if !can_run(&["/usr/sbin/cibadmin", "/usr/include/pacemaker/crm/cib.h"]) {
+        return;
+    }
+    let folder = Folder::new("read-only");
+    let script = compile(&folder.0, READ_ONLY).display().to_string();
+
+    let Some(upstream) = run("read-only-reference", &script, None, None) else { return };
+    assert_eq!(upstream, "signon 0, dry run 0, create 0, query 0, erase 0\n");
+
+    let library = systole_library();
+    let manager = library::program("pacemaker-based");
+    let Some(systole) = run("read-only-both", &script, Some(&library.0), Some(&manager)) else { return };
+    assert_eq!(systole, "signon 0, dry run 0, create -13, query -6, erase -13\n");
 }
 
 #[test]
