@@ -21,6 +21,11 @@ static void change_part(cib_t *cib, const char *section, const char *text, int o
 	xmlNode *data = string2xml(text);
 
 	for (size_t i = 0; i < sizeof(changes) / sizeof(*changes); i++) {
+#ifdef PACEMAKER_3
+		/* Upstream's code differs from ours: see libcib's DIFFERENCES.md. */
+		if (changes[i] == cib->cmds->replace && strcmp(section, "tags") == 0)
+			continue;
+#endif
 		printf("%s %s %s: %d\n", names[i], section, text, changes[i](cib, section, data, SYNC | options));
 		cib->cmds->replace(cib, "configuration", configuration, SYNC);
 	}
