@@ -21,12 +21,21 @@ pub unsafe trait Object {
 
 /// The argument that names an object: null, or an object of this library that lives when the call begins.
 ///
-/// Only C callers create one. An entry point uses it up before it runs any callback.
+/// Safe code cannot create one. An entry point uses it up before it runs any callback.
 #[repr(transparent)]
 #[derive(Debug)]
 pub struct Handle<T>(*mut T);
 
 impl<T: Object> Handle<T> {
+    /// Wraps a pointer from a C structure, or for a call through an object's table of functions.
+    ///
+    /// # Safety
+    /// `object` is null, or an object of this library that lives until the handle is used up.
+    #[must_use]
+    pub unsafe fn from_ptr(object: *mut T) -> Self {
+        Handle(object)
+    }
+
     /// Returns a share of the state, which stays valid if a callback frees the object. Returns `None` for null.
     #[must_use]
     pub fn state(self) -> Option<Rc<T::State>> {

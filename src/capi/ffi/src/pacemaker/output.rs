@@ -5,11 +5,17 @@
 
 use super::c_text;
 use crate::{call, optional_function};
+use core_xml::relayable;
 use std::ffi::{CStr, CString, VaList, c_char, c_int, c_void};
-use std::ptr::{null, null_mut};
+use std::marker::PhantomData;
+use std::ptr::{NonNull, null, null_mut};
 
 /// A string, or null.
 type Text = *const c_char;
+/// An `xmlNode *`, which this module only passes on.
+type XmlNode = Option<NonNull<c_void>>;
+/// The type of [`Printer::message_function`].
+type MessageFunction = unsafe extern "C-unwind" fn(*mut OutputObject, *const c_char, ...) -> c_int;
 
 /// `pcmk__output_t` with the layout of `crm/common/output_internal.h` (2.1.5). Fields that are not used here have no type.
 #[repr(C)]
@@ -22,8 +28,7 @@ pub struct OutputObject {
     messages: *mut c_void,
     private: *mut c_void,
     before: [*mut c_void; 5],
-    /// Formats a message that is registered with the object. The second parameter is its name.
-    pub message: Option<unsafe extern "C-unwind" fn(*mut OutputObject, *const c_char, ...) -> c_int>,
+    message: Option<MessageFunction>,
     subprocess_output: Option<unsafe extern "C-unwind" fn(*mut OutputObject, c_int, *const c_char, *const c_char)>,
     version: *mut c_void,
     info: Option<unsafe extern "C-unwind" fn(*mut OutputObject, *const c_char, ...) -> c_int>,
@@ -40,10 +45,10 @@ pub struct OutputObject {
     prompt: Option<unsafe extern "C-unwind" fn(*const c_char, bool, *mut *mut c_char)>,
 }
 
-/// Formats a message with the arguments of a call of [`OutputObject::message`].
-type Formatter = unsafe extern "C-unwind" fn(*mut OutputObject, VaList<'_>) -> c_int;
+/// Formats a message with the arguments of a call of [`Printer::message_function`].
+type Formatter = unsafe extern "C-unwind" fn(Printer, VaList<'_>) -> c_int;
 
-/// An entry of a table for [`OutputObject::register_messages`].
+/// An entry of a table for [`Printer::register_messages`].
 #[repr(C)]
 #[derive(Clone, Copy, Debug)]
 pub struct OutputMessage {
@@ -74,213 +79,186 @@ pub enum Output {
     Log,
 }
 
-impl OutputObject {
-    /// Returns the name of the object's format, such as `text`.
-    ///
-    /// # Safety
-    /// `object` is live.
+/// An output object of libcrmcommon that lives as long as `'a`. `Option<Printer>` is a `pcmk__output_t *`.
+///
+/// Only C callers create one. libcrmcommon ignores a call that does not suit the object's format.
+#[repr(transparent)]
+#[derive(Clone, Copy, Debug)]
+pub struct Printer<'a>(NonNull<OutputObject>, PhantomData<&'a OutputObject>);
+
+impl<'a> Printer<'a> {
+    /// Returns a copy of a field. No reference outlives this, because the object's functions may change it.
+    fn field<F>(self, read: fn(&OutputObject) -> F) -> F {
+        // SAFETY: a living object, by the type's invariant
+        read(unsafe { self.0.as_ref() })
+    }
+
+    /// Returns the pointer.
     #[must_use]
-    pub unsafe fn format<'a>(object: *mut OutputObject) -> &'a CStr {
-        // SAFETY: live, by the caller's contract; the name is a constant of libcrmcommon
-        unsafe { CStr::from_ptr((*object).fmt_name) }
+    pub fn as_ptr(self) -> *mut OutputObject {
+        self.0.as_ptr()
     }
 
-    /// Prints a list with a title.
-    ///
-    /// # Safety
-    /// `object` is live.
-    pub unsafe fn list<'a>(object: *mut OutputObject, title: &CStr, items: impl Iterator<Item = &'a CStr>) {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            OutputObject::begin_list(object, title);
-            items.for_each(|text| OutputObject::item(object, None, text));
-            OutputObject::end_list(object);
-        }
+    /// Returns the name of the object's format, such as `text`.
+    #[must_use]
+    pub fn format(self) -> &'a CStr {
+        // SAFETY: libcrmcommon's constructors set the name to a constant
+        unsafe { CStr::from_ptr(self.field(|object| object.fmt_name)) }
     }
 
-    /// Begins a list with a title.
-    ///
-    /// # Safety
-    /// `object` is live.
-    pub unsafe fn begin_list(object: *mut OutputObject, title: &CStr) {
-        let none = null();
-        // SAFETY: live, by the caller's contract
-        if let Some(begin) = unsafe { (*object).begin_list } {
-            // SAFETY: the object's own function; the format takes one string
-            call(|| unsafe { begin(object, none, none, c"%s".as_ptr(), title.as_ptr()) });
-        }
+    /// Returns the function that formats a registered message. Its second parameter is the message's name.
+    #[must_use]
+    pub fn message_function(self) -> Option<MessageFunction> {
+        self.field(|object| object.message)
     }
 
-    /// Adds an item to a list. `name` is the item's class in HTML.
+    /// Adds messages to the object.
     ///
     /// # Safety
-    /// `object` is live.
-    pub unsafe fn item(object: *mut OutputObject, name: Option<&CStr>, text: &CStr) {
-        let name = name.map_or(null(), CStr::as_ptr);
-        // SAFETY: live, by the caller's contract
-        if let Some(item) = unsafe { (*object).list_item } {
-            // SAFETY: the object's own function; the format takes one string
-            call(|| unsafe { item(object, name, c"%s".as_ptr(), text.as_ptr()) });
-        }
-    }
-
-    /// Counts an item that was added to a list in another way.
-    ///
-    /// # Safety
-    /// `object` is live.
-    pub unsafe fn count_item(object: *mut OutputObject) {
-        // SAFETY: live, by the caller's contract
-        if let Some(increment) = unsafe { (*object).increment_list } {
-            // SAFETY: the object's own function
-            call(|| unsafe { increment(object) });
-        }
-    }
-
-    /// Ends a list.
-    ///
-    /// # Safety
-    /// `object` is live.
-    pub unsafe fn end_list(object: *mut OutputObject) {
-        // SAFETY: live, by the caller's contract
-        if let Some(end) = unsafe { (*object).end_list } {
-            // SAFETY: the object's own function
-            call(|| unsafe { end(object) });
-        }
-    }
-
-    /// Separates two parts of the output.
-    ///
-    /// # Safety
-    /// `object` is live.
-    pub unsafe fn print_spacer(object: *mut OutputObject) {
-        // SAFETY: live, by the caller's contract
-        if let Some(spacer) = unsafe { (*object).spacer } {
-            // SAFETY: the object's own function
-            call(|| unsafe { spacer(object) });
-        }
-    }
-
-    /// Prints the result of a program: its exit status, standard output and standard error.
-    ///
-    /// # Safety
-    /// `object` is live. The texts are null or strings.
-    pub unsafe fn print_program_output(
-        object: *mut OutputObject,
-        status: c_int,
-        stdout: *const c_char,
-        stderr: *const c_char,
-    ) {
-        // SAFETY: live, by the caller's contract
-        if let Some(print) = unsafe { (*object).subprocess_output } {
-            // SAFETY: the object's own function; null or strings
-            call(|| unsafe { print(object, status, stdout, stderr) });
-        }
-    }
-
-    /// Adds messages to an object.
-    ///
-    /// # Safety
-    /// `object` is live.
-    pub unsafe fn register_messages(object: *mut OutputObject, messages: &[OutputMessage]) {
+    /// Each function reads the arguments that upstream's programs pass for a message of its name.
+    pub unsafe fn register_messages(self, messages: &[OutputMessage]) {
         let table = [messages, &[OutputMessage::END]].concat();
-        // SAFETY: the type in crm/common/output_internal.h; the function keeps no pointer to the table; the caller's contract
+        // SAFETY: the type in crm/common/output_internal.h; the function keeps no pointer to the table
         unsafe {
-            let register = optional_function!(c"pcmk__register_messages", fn(*mut Self, *const OutputMessage));
-            if let Some(register) = register {
-                register(object, table.as_ptr());
+            if let Some(register) = optional_function!(c"pcmk__register_messages", fn(Self, *const OutputMessage)) {
+                register(self, table.as_ptr());
             }
         }
     }
 
+    /// Prints a list with a title. `add_items` prints its items.
+    pub fn list(self, title: &CStr, add_items: impl FnOnce()) {
+        if let Some(begin) = self.field(|object| object.begin_list) {
+            // SAFETY: the object's own function; the nouns may be null, and the format takes one string
+            call(|| unsafe { begin(self.as_ptr(), null(), null(), c"%s".as_ptr(), title.as_ptr()) });
+        }
+        add_items();
+        self.invoke(|object| object.end_list);
+    }
+
+    /// Adds an item to a list. `name` is the item's class in HTML.
+    pub fn item(self, name: Option<&CStr>, text: &CStr) {
+        let name = name.map_or(null(), CStr::as_ptr);
+        if let Some(item) = self.field(|object| object.list_item) {
+            // SAFETY: the object's own function; the name may be null, and the format takes one string
+            call(|| unsafe { item(self.as_ptr(), name, c"%s".as_ptr(), text.as_ptr()) });
+        }
+    }
+
+    /// Counts an item that was added to a list in another way.
+    pub fn count_item(self) {
+        self.invoke(|object| object.increment_list);
+    }
+
+    /// Separates two parts of the output.
+    pub fn print_spacer(self) {
+        self.invoke(|object| object.spacer);
+    }
+
+    /// Calls one of the object's functions that have no further parameters.
+    fn invoke(self, select: fn(&OutputObject) -> Option<unsafe extern "C-unwind" fn(*mut OutputObject)>) {
+        if let Some(function) = self.field(select) {
+            // SAFETY: the object's own function, as all callers select a field
+            call(|| unsafe { function(self.as_ptr()) });
+        }
+    }
+
+    /// Prints the result of a program: its exit status, standard output and standard error.
+    pub fn print_program_output(self, status: c_int, stdout: crate::Text, stderr: crate::Text) {
+        if let Some(print) = self.field(|object| object.subprocess_output) {
+            // SAFETY: the object's own function, whose texts may be null
+            call(|| unsafe { print(self.as_ptr(), status, stdout.as_ptr(), stderr.as_ptr()) });
+        }
+    }
+
     /// Prints text as it is.
-    ///
-    /// # Safety
-    /// `object` is live.
-    pub unsafe fn print(object: *mut OutputObject, text: &CStr) {
-        // SAFETY: the caller's contract, passed on
-        unsafe { OutputObject::print_with(c"pcmk__formatted_printf", object, text) };
+    pub fn print(self, text: &str) {
+        // SAFETY: its type in crm/common/output_internal.h is that of printf(3), after the object
+        unsafe { self.print_with(c"pcmk__formatted_printf", text) };
     }
 
     /// Prints text with the indentation of the current list.
-    ///
-    /// # Safety
-    /// `object` is live.
-    pub unsafe fn print_indented(object: *mut OutputObject, text: &CStr) {
-        // SAFETY: the caller's contract, passed on
-        unsafe { OutputObject::print_with(c"pcmk__indented_printf", object, text) };
+    pub fn print_indented(self, text: &str) {
+        // SAFETY: its type in crm/common/output_internal.h is that of printf(3), after the object
+        unsafe { self.print_with(c"pcmk__indented_printf", text) };
     }
 
     /// # Safety
-    /// `object` is live. `function` names a function that takes an object and the arguments of printf(3).
-    unsafe fn print_with(function: &CStr, object: *mut OutputObject, text: &CStr) {
-        // SAFETY: the caller's contract; the format takes one string
+    /// `function` names a function that takes an object and the arguments of printf(3).
+    unsafe fn print_with(self, function: &CStr, text: &str) {
+        // SAFETY: the type that this function requires; the format takes one string
         unsafe {
-            if let Some(print) = optional_function!(function, fn(*mut Self, Text, ...)) {
-                print(object, c"%s".as_ptr(), text.as_ptr());
+            if let Some(print) = optional_function!(function, fn(Self, Text, ...)) {
+                print(self, c"%s".as_ptr(), c_text(text).as_ptr());
             }
         }
     }
 
     /// Adds a `div` with a text to HTML output.
-    ///
-    /// # Safety
-    /// `object` is live.
-    pub unsafe fn add_block(object: *mut OutputObject, text: &CStr) {
-        // SAFETY: the type in crm/common/output_internal.h, in which id and class may be null; the caller's contract
+    pub fn add_block(self, text: &str) {
+        // SAFETY: the type in crm/common/output_internal.h, in which id and class may be null
         unsafe {
-            let add = optional_function!(
-                c"pcmk__output_create_html_node",
-                fn(*mut Self, Text, Text, Text, Text) -> *mut c_void
-            );
+            let add = optional_function!(c"pcmk__output_create_html_node", fn(Self, Text, Text, Text, Text) -> XmlNode);
             if let Some(add) = add {
-                add(object, c"div".as_ptr(), null(), null(), text.as_ptr());
+                add(self, c"div".as_ptr(), null(), null(), c_text(text).as_ptr());
             }
         }
     }
 
-    /// Adds an element with an optional text to XML output. Returns its `xmlNode`, or null without the reference's libcrmcommon.
-    ///
-    /// # Safety
-    /// `object` is live.
-    pub unsafe fn add_element(object: *mut OutputObject, name: &CStr, text: Option<&CStr>) -> *mut c_void {
-        // SAFETY: the types in crm/common/output_internal.h; null ends the attributes; the caller's contract
-        let added = unsafe {
-            match text {
-                Some(text) => {
-                    optional_function!(c"pcmk__output_create_xml_text_node", fn(*mut Self, Text, Text) -> *mut c_void)
-                        .map(|add| add(object, name.as_ptr(), text.as_ptr()))
-                }
-                None => optional_function!(c"pcmk__output_create_xml_node", fn(*mut Self, Text, ...) -> *mut c_void)
-                    .map(|add| add(object, name.as_ptr(), null::<c_char>())),
+    /// Adds an element with a text to XML output.
+    pub fn add_text_element(self, name: &CStr, text: &CStr) {
+        // SAFETY: the type in crm/common/output_internal.h
+        unsafe {
+            let add = optional_function!(c"pcmk__output_create_xml_text_node", fn(Self, Text, Text) -> XmlNode);
+            if let Some(add) = add {
+                add(self, name.as_ptr(), text.as_ptr());
             }
+        }
+    }
+
+    /// Adds an element to XML output. Leaves out attributes without a value.
+    pub fn add_element(self, name: &CStr, attributes: &[(&str, Option<&str>)]) {
+        self.create_element(name, attributes);
+    }
+
+    /// Does the same, and makes the element the parent of the following ones.
+    pub fn enter_element(self, name: &CStr, attributes: &[(&str, Option<&str>)]) {
+        let Some(element) = self.create_element(name, attributes) else { return };
+        // SAFETY: the type in crm/common/output_internal.h; an element of this object
+        unsafe {
+            if let Some(push) = optional_function!(c"pcmk__output_xml_push_parent", fn(Self, NonNull<c_void>)) {
+                push(self, element);
+            }
+        }
+    }
+
+    /// Undoes the last [`Printer::enter_element`].
+    pub fn leave_element(self) {
+        // SAFETY: the type in crm/common/output_internal.h
+        unsafe {
+            if let Some(pop) = optional_function!(c"pcmk__output_xml_pop_parent", fn(Self)) {
+                pop(self);
+            }
+        }
+    }
+
+    /// Returns the new `xmlNode`, or `None` for a format without elements.
+    fn create_element(self, name: &CStr, attributes: &[(&str, Option<&str>)]) -> XmlNode {
+        // SAFETY: the type in crm/common/output_internal.h, in which null ends the attributes
+        let element = unsafe {
+            let create = optional_function!(c"pcmk__output_create_xml_node", fn(Self, Text, ...) -> XmlNode)?;
+            create(self, name.as_ptr(), null::<c_char>())?
         };
-        added.unwrap_or(null_mut())
-    }
 
-    /// Makes an element the parent of the following ones.
-    ///
-    /// # Safety
-    /// `object` is live. `element` is a result of [`OutputObject::add_element`] for it.
-    pub unsafe fn enter_element(object: *mut OutputObject, element: *mut c_void) {
-        // SAFETY: the type in crm/common/output_internal.h; the caller's contract
-        unsafe {
-            if let Some(push) = optional_function!(c"pcmk__output_xml_push_parent", fn(*mut Self, *mut c_void)) {
-                push(object, element);
+        // SAFETY: the type in crm/common/nvpair.h
+        let set = unsafe { optional_function!(c"crm_xml_add", fn(NonNull<c_void>, Text, Text) -> Text) }?;
+        for (name, value) in attributes {
+            if let Some(value) = value {
+                // SAFETY: crm_xml_add(): the new element, and strings that it copies
+                unsafe { set(element, c_text(name).as_ptr(), c_text(&relayable(value)).as_ptr()) };
             }
         }
-    }
-
-    /// Undoes the last [`OutputObject::enter_element`].
-    ///
-    /// # Safety
-    /// `object` is live.
-    pub unsafe fn leave_element(object: *mut OutputObject) {
-        // SAFETY: the type in crm/common/output_internal.h; the caller's contract
-        unsafe {
-            if let Some(pop) = optional_function!(c"pcmk__output_xml_pop_parent", fn(*mut Self)) {
-                pop(object);
-            }
-        }
+        Some(element)
     }
 }
 

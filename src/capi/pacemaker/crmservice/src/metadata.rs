@@ -11,7 +11,7 @@ const FUNCTION: &CStr = c"execute_metadata_action";
 
 /// Generates the meta-data and returns whether that succeeded, or returns `None` if the agent has to be run. As in the reference,
 /// generated meta-data does not set an exit status.
-pub(crate) fn generate(op: Op) -> Option<bool> {
+pub(crate) fn generate(op: &Op) -> Option<bool> {
     let refused = |status, reason: &str, text: String| {
         log!(Info, FUNCTION, "{text}");
         results::set(op, &Outcome::with_reason(ocf::UNKNOWN_ERROR, status, reason));

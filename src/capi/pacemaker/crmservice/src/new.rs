@@ -1,13 +1,13 @@
 //! Creates actions.
 
 use crate::agents::AGENTS;
-use crate::types::Op;
+use crate::types::{Action, Op};
 use crate::{results, run, schedule};
-use capi_ffi::pacemaker::{ServiceAction, c_text, entry, log, text};
+use capi_ffi::pacemaker::{OwnedTable, ServiceAction, TextArray, c_text, entry, log};
+use capi_ffi::{Handle, Text};
 use core_agents::{Agent, Class, ExecStatus, Outcome, ocf};
-use glib_sys::GHashTable;
-use std::ffi::{CStr, CString, c_char, c_int, c_uint, c_void};
-use std::ptr::{null, null_mut};
+use std::ffi::{CStr, CString, c_int, c_uint, c_void};
+use std::ptr::null_mut;
 use std::sync::atomic::{AtomicI32, Ordering};
 
 /// Sequence number of the last resource action.
@@ -19,23 +19,63 @@ const CREATE: &CStr = c"services__create_resource_action";
 /// Allocates an empty action whose exit status and execution status are both unknown.
 fn new_action() -> Op {
     let op = Op::new();
-    results::set(op, &Outcome::new(ocf::UNKNOWN, ExecStatus::Unknown));
+    results::set(&op, &Outcome::new(ocf::UNKNOWN, ExecStatus::Unknown));
     op
 }
 
 /// A caller's description of an action on a resource.
 struct ActionSpec<'a> {
-    resource: &'a str,
-    standard: Option<&'a str>,
-    provider: Option<&'a str>,
-    agent: Option<&'a str>,
-    action: &'a str,
+    resource: Text<'a>,
+    standard: Text<'a>,
+    provider: Text<'a>,
+    agent: Text<'a>,
+    action: Text<'a>,
+    interval_ms: c_uint,
+    timeout: c_int,
+    params: OwnedTable,
+    flags: c_uint,
+}
+
+impl ActionSpec<'_> {
+    /// Creates the action. If it cannot be carried out, its result is set.
+    fn create(self) -> Op {
+        let op = new_action();
+        op.interval_ms.set(self.interval_ms);
+        op.timeout.set(self.timeout);
+        op.flags.set(self.flags);
+        op.sequence.set(SEQUENCE.fetch_add(1, Ordering::Relaxed).wrapping_add(1));
+
+        // The names are copied first, because they may be strings of the table.
+        let [resource, standard, provider, agent, action] =
+            [self.resource, self.standard, self.provider, self.agent, self.action].map(Text::owned);
+        if standard.as_deref().is_some_and(|standard| Class::of(standard).has_parameters()) {
+            op.params.set(self.params);
+        }
+
+        let resource = &resource.unwrap_or_default();
+        let agent =
+            Agent { resource, class: standard.as_deref(), provider: provider.as_deref(), kind: agent.as_deref() };
+        prepare(&op, agent, &action.unwrap_or_default());
+        op
+    }
+
+    /// Creates the action for a C caller, or returns null if it cannot be carried out.
+    fn create_if_valid(self) -> *mut ServiceAction {
+        let op = self.create();
+        if op.rc.get() != ocf::UNKNOWN {
+            schedule::free(&op);
+            return null_mut();
+        }
+
+        results::set(&op, &Outcome::new(ocf::OK, ExecStatus::Done));
+        op.as_ptr()
+    }
 }
 
 /// Fills in an action on a resource. If it cannot be carried out, sets its result.
-fn prepare(op: Op, spec: &ActionSpec<'_>) {
-    let ActionSpec { resource, standard, provider, agent, action } = *spec;
-    let class = match (Agent { resource, class: standard, provider, kind: agent }).validate(action) {
+fn prepare(op: &Op, named: Agent<'_>, action: &str) {
+    let Agent { resource, class: standard, provider, kind: agent } = named;
+    let class = match named.validate(action) {
         Ok(class) => class,
         Err(outcome) => {
             log!(Info, CREATE, "Cannot create operation for '{resource}': agent or action is incomplete (bug?)");
@@ -51,7 +91,9 @@ fn prepare(op: Op, spec: &ActionSpec<'_>) {
         Class::Service => op.standard.set(find_service_class(resource, agent).name().as_bytes()),
         _ => op.standard.set(standard.unwrap_or_default().as_bytes()),
     }
-    if let Some(provider) = provider.filter(|_| class.has_providers()) {
+    if class.has_providers()
+        && let Some(provider) = provider
+    {
         op.provider.set(provider.as_bytes());
     }
     if let Err(errno) = set_program(op, agent, provider.unwrap_or_default()) {
@@ -78,7 +120,7 @@ fn find_service_class(resource: &str, agent: &str) -> Class {
 
 /// Sets the program and the arguments that the action runs. Fails with `ENOENT` if class and agent give no valid path
 /// or an OCF agent does not exist, and with `E2BIG` for too many Nagios parameters.
-fn set_program(op: Op, agent: &str, provider: &str) -> Result<(), i32> {
+fn set_program(op: &Op, agent: &str, provider: &str) -> Result<(), i32> {
     let class = op.class();
     if class == Class::Systemd {
         *op.private().exec.borrow_mut() = Some(c"systemd-dbus".to_owned());
@@ -100,181 +142,110 @@ fn set_program(op: Op, agent: &str, provider: &str) -> Result<(), i32> {
 
 /// Converts the action's parameters to the arguments of a Nagios plugin, and frees the parameters. Fails with `E2BIG`
 /// if there are too many.
-fn plugin_arguments(op: Op) -> Result<Vec<CString>, i32> {
+fn plugin_arguments(op: &Op) -> Result<Vec<CString>, i32> {
     let is_probe = op.action.text().is_some_and(|action| action.eq_ignore_ascii_case("monitor")) && !op.is_recurring();
     let given = op.parameters();
     let given =
         given.iter().map(|(name, value)| (name.as_bytes(), value.as_ref().map_or(&[][..], |value| value.as_bytes())));
     let arguments = core_agents::plugin_arguments(is_probe, given).ok_or(libc::E2BIG)?;
-    free_parameters(op);
+    op.params.take();
     Ok(arguments.into_iter().map(|argument| CString::new(argument).unwrap_or_default()).collect())
 }
 
-/// Frees the action's table of parameters and sets `params` to null.
-fn free_parameters(op: Op) {
-    destroy_table(op.params.replace(null_mut()));
-}
+/// Creates an action that runs a program. If there are too many arguments, its result is set.
+fn new_program_action(exec: Text, arguments: TextArray) -> Op {
+    let op = new_action();
+    let mut given = arguments.items().into_iter().flatten();
+    op.private().exec.replace(exec.to_c_string());
+    op.private().arguments.replace(given.by_ref().take(ARGUMENTS_MAX).map(CStr::to_owned).collect());
 
-/// Frees a GLib hash table. Does nothing for null.
-fn destroy_table(table: *mut GHashTable) {
-    if !table.is_null() {
-        // SAFETY: g_hash_table_destroy(): a table that the caller passed to this library
-        unsafe { glib_sys::g_hash_table_destroy(table) };
+    if given.next().is_some() {
+        let reason = "Too many arguments";
+        let exec = exec.decoded().unwrap_or_default();
+        log!(Info, c"services_action_create_generic", "Cannot prepare action for '{exec}': {reason}");
+        results::set(&op, &Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::ErrorHard, reason));
     }
+    op
 }
 
 /// Creates an action on a resource. If it cannot be carried out, its result is set.
-///
-/// # Safety
-/// The texts are null or strings. `params` is null or a table of strings; the action takes ownership of it.
 #[entry(on_panic = null_mut(), exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn services__create_resource_action(
-    name: *const c_char,
-    standard: *const c_char,
-    provider: *const c_char,
-    agent: *const c_char,
-    action: *const c_char,
+    resource: Text,
+    standard: Text,
+    provider: Text,
+    agent: Text,
+    action: Text,
     interval_ms: c_uint,
     timeout: c_int,
-    params: *mut GHashTable,
+    params: OwnedTable,
     flags: c_uint,
 ) -> *mut ServiceAction {
-    // SAFETY: null or strings, by the caller's contract
-    let [name, standard, provider, agent, action] =
-        [name, standard, provider, agent, action].map(|given| unsafe { text(given) });
-    let op = new_action();
-    op.interval_ms.set(interval_ms);
-    op.timeout.set(timeout);
-    op.flags.set(flags);
-    op.sequence.set(SEQUENCE.fetch_add(1, Ordering::Relaxed).wrapping_add(1));
-    op.params.set(params);
-    if !standard.as_deref().is_some_and(|standard| Class::of(standard).has_parameters()) {
-        free_parameters(op);
-    }
-    prepare(
-        op,
-        &ActionSpec {
-            resource: name.as_deref().unwrap_or_default(),
-            standard: standard.as_deref(),
-            provider: provider.as_deref(),
-            agent: agent.as_deref(),
-            action: action.as_deref().unwrap_or_default(),
-        },
-    );
-    op.as_ptr()
+    ActionSpec { resource, standard, provider, agent, action, interval_ms, timeout, params, flags }.create().as_ptr()
 }
 
 /// Like `services__create_resource_action()`, but returns null if the action cannot be carried out.
-///
-/// # Safety
-/// As `services__create_resource_action()`.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn resources_action_create(
-    name: *const c_char,
-    standard: *const c_char,
-    provider: *const c_char,
-    agent: *const c_char,
-    action: *const c_char,
+    resource: Text,
+    standard: Text,
+    provider: Text,
+    agent: Text,
+    action: Text,
     interval_ms: c_uint,
     timeout: c_int,
-    params: *mut GHashTable,
+    params: OwnedTable,
     flags: c_uint,
 ) -> *mut ServiceAction {
-    // SAFETY: the caller's contract, passed on; the new action is live
-    unsafe {
-        let action_ptr = services__create_resource_action(
-            name,
-            standard,
-            provider,
-            agent,
-            action,
-            interval_ms,
-            timeout,
-            params,
-            flags,
-        );
-        let Some(op) = Op::of(action_ptr) else { return null_mut() };
-        if op.rc.get() != ocf::UNKNOWN {
-            schedule::services_action_free(action_ptr);
-            return null_mut();
-        }
-        results::set(op, &Outcome::new(ocf::OK, ExecStatus::Done));
-        action_ptr
-    }
+    ActionSpec { resource, standard, provider, agent, action, interval_ms, timeout, params, flags }.create_if_valid()
 }
 
 /// Creates an action of an init script.
-///
-/// # Safety
-/// The texts are null or strings.
 #[entry(on_panic = null_mut(), exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn services_action_create(
-    name: *const c_char,
-    action: *const c_char,
+    name: Text,
+    action: Text,
     interval_ms: c_uint,
     timeout: c_int,
 ) -> *mut ServiceAction {
-    // SAFETY: the caller's contract, passed on
-    unsafe { resources_action_create(name, c"lsb".as_ptr(), null(), name, action, interval_ms, timeout, null_mut(), 0) }
+    let spec = ActionSpec {
+        resource: name,
+        standard: c"lsb".into(),
+        provider: Text::NULL,
+        agent: name,
+        action,
+        interval_ms,
+        timeout,
+        params: OwnedTable::default(),
+        flags: 0,
+    };
+    spec.create_if_valid()
 }
 
 /// Creates an action that runs any program.
-///
-/// # Safety
-/// `exec` is null or a string; `args` is null or an array of strings that ends with null.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn services_action_create_generic(
-    exec: *const c_char,
-    args: *const *const c_char,
-) -> *mut ServiceAction {
-    let op = new_action();
-    let private = op.private();
-    // SAFETY: null or a string, by the caller's contract
-    *private.exec.borrow_mut() = (!exec.is_null()).then(|| unsafe { CStr::from_ptr(exec) }.to_owned());
-    let mut arguments = private.arguments.borrow_mut();
-    let mut at = args;
-    // SAFETY: null, or an item of the array up to its null
-    while let Some(argument) = unsafe { at.as_ref() }.filter(|argument| !argument.is_null()) {
-        if arguments.len() == ARGUMENTS_MAX {
-            let reason = "Too many arguments";
-            // SAFETY: null or a string
-            let exec = unsafe { text(exec) }.unwrap_or_default();
-            log!(Info, c"services_action_create_generic", "Cannot prepare action for '{exec}': {reason}");
-            results::set(op, &Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::ErrorHard, reason));
-            break;
-        }
-        // SAFETY: a string of the array, which has another item after this one
-        unsafe {
-            arguments.push(CStr::from_ptr(*argument).to_owned());
-            at = at.add(1);
-        }
-    }
-    op.as_ptr()
+unsafe extern "C-unwind" fn services_action_create_generic(exec: Text, arguments: TextArray) -> *mut ServiceAction {
+    new_program_action(exec, arguments).as_ptr()
 }
 
 /// Creates an action that runs an alert agent.
-///
-/// # Safety
-/// The texts are null or strings. `params` is null or a table of strings; the action takes ownership of it.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn services_alert_create(
-    id: *const c_char,
-    exec: *const c_char,
+    id: Text,
+    exec: Text,
     timeout: c_int,
-    params: *mut GHashTable,
+    params: OwnedTable,
     sequence: c_int,
     cb_data: *mut c_void,
 ) -> *mut ServiceAction {
-    // SAFETY: the caller's contract, passed on; the new action is live
-    let Some(op) = (unsafe { Op::of(services_action_create_generic(exec, null())) }) else { return null_mut() };
-    if !id.is_null() {
-        // SAFETY: a string, by the caller's contract
-        op.id.set(unsafe { CStr::from_ptr(id) }.to_bytes());
+    let op = new_program_action(exec, TextArray::NULL);
+    if let Some(id) = id.get() {
+        op.id.set(id.to_bytes());
     }
     op.standard.set(Class::Alert.name().as_bytes());
     op.timeout.set(timeout);
@@ -285,14 +256,10 @@ unsafe extern "C-unwind" fn services_alert_create(
 }
 
 /// Sets the user that an action runs as. Has an effect only if this process runs as root.
-///
-/// # Safety
-/// `action` is null or of this library; `user` is null or a string.
 #[entry(on_panic = -libc::EINVAL)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn services_action_user(action: *mut ServiceAction, user: *const c_char) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    let (Some(op), Some(user)) = (unsafe { (Op::of(action), text(user)) }) else { return -libc::EINVAL };
+unsafe extern "C-unwind" fn services_action_user(action: Handle<Action>, user: Text) -> c_int {
+    let (Some(op), Some(user)) = (Op::of(action), user.decoded()) else { return -libc::EINVAL };
     let code = match sys_os::user_ids(&user) {
         Ok(Some(ids)) => {
             op.private().user.set(Some(ids));
@@ -307,14 +274,10 @@ unsafe extern "C-unwind" fn services_action_user(action: *mut ServiceAction, use
 }
 
 /// Stops reading an action's output and waiting for systemd's replies.
-///
-/// # Safety
-/// `action` is null or of this library.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn services_action_cleanup(action: *mut ServiceAction) {
-    // SAFETY: the caller's contract, passed on
-    if let Some(op) = unsafe { Op::of(action) } {
+unsafe extern "C-unwind" fn services_action_cleanup(action: Handle<Action>) {
+    if let Some(op) = &Op::of(action) {
         run::stop_listening(op);
     }
 }

@@ -1,20 +1,27 @@
 //! Results of actions.
 
-use crate::types::{Op, class_named};
-use capi_ffi::pacemaker::{ServiceAction, entry, formatted, log, text};
+use crate::types::{Action, Op, class_named};
+use capi_ffi::pacemaker::{entry, formatted, log};
+use capi_ffi::{Handle, Text};
 use core_agents::{Class, ExecStatus, Outcome, ocf};
 use std::ffi::{CString, c_char, c_int};
 use std::ptr::{null, null_mut};
 
 /// Sets an action's result.
-pub(crate) fn set(op: Op, outcome: &Outcome) {
-    op.rc.set(outcome.code);
-    op.status.set(outcome.status as c_int);
-    set_reason(op, outcome.reason.as_ref().map(|reason| CString::new(reason.replace('\0', "")).unwrap_or_default()));
+pub(crate) fn set(op: &Op, outcome: &Outcome) {
+    let reason = outcome.reason.as_ref().map(|reason| CString::new(reason.replace('\0', "")).unwrap_or_default());
+    set_fields(op, outcome.code, outcome.status as c_int, reason);
+}
+
+/// Does the same with a caller's numbers, which need not be known statuses.
+fn set_fields(op: &Op, agent_status: c_int, exec_status: c_int, reason: Option<CString>) {
+    op.rc.set(agent_status);
+    op.status.set(exec_status);
+    set_reason(op, reason);
 }
 
 /// Sets the exit reason. Keeps an equal one in place, because a caller may hold a pointer to it.
-fn set_reason(op: Op, reason: Option<CString>) {
+fn set_reason(op: &Op, reason: Option<CString>) {
     let mut current = op.private().exit_reason.borrow_mut();
     if *current != reason {
         *current = reason;
@@ -22,13 +29,13 @@ fn set_reason(op: Op, reason: Option<CString>) {
 }
 
 /// Marks an action as cancelled. Keeps its exit status.
-pub(crate) fn set_cancelled(op: Op) {
+pub(crate) fn set_cancelled(op: &Op) {
     op.status.set(ExecStatus::Cancelled as c_int);
     set_reason(op, None);
 }
 
 /// Returns the result for an action whose system call failed (`services__handle_exec_error()`).
-pub(crate) fn exec_error_outcome(op: Op, errno: i32) -> Outcome {
+pub(crate) fn exec_error_outcome(op: &Op, errno: i32) -> Outcome {
     let exec = op.private().exec.borrow().as_ref().map(|exec| exec.to_string_lossy().into_owned());
     let name = exec.or_else(|| op.agent.text()).unwrap_or_else(|| op.name());
     let action = op.action.text().unwrap_or_default();
@@ -36,96 +43,66 @@ pub(crate) fn exec_error_outcome(op: Op, errno: i32) -> Outcome {
 }
 
 /// Sets an action's result.
-///
-/// # Safety
-/// `action` is null or of this library; `reason` is null or a string.
 #[entry(exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn services__set_result(
-    action: *mut ServiceAction,
+    action: Handle<Action>,
     agent_status: c_int,
     exec_status: c_int,
-    reason: *const c_char,
+    reason: Text,
 ) {
-    // SAFETY: the caller's contract, passed on
-    let Some(op) = (unsafe { Op::of(action) }) else { return };
-    op.rc.set(agent_status);
-    op.status.set(exec_status);
-    // SAFETY: null or a string, by the caller's contract
-    set_reason(op, (!reason.is_null()).then(|| unsafe { std::ffi::CStr::from_ptr(reason) }.to_owned()));
+    if let Some(op) = &Op::of(action) {
+        set_fields(op, agent_status, exec_status, reason.to_c_string());
+    }
 }
 
-/// Returns the reason for an action's result, or null if there is none.
-///
-/// # Safety
-/// `action` is null or of this library. The text stays until the next result.
+/// Returns the reason for an action's result, or null if there is none. The text stays until the next result.
 #[entry(on_panic = null(), exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn services__exit_reason(action: *mut ServiceAction) -> *const c_char {
-    // SAFETY: the caller's contract, passed on
-    let Some(op) = (unsafe { Op::of(action) }) else { return null() };
+unsafe extern "C-unwind" fn services__exit_reason(action: Handle<Action>) -> *const c_char {
+    let Some(op) = &Op::of(action) else { return null() };
     op.private().exit_reason.borrow().as_ref().map_or(null(), |reason| reason.as_ptr())
 }
 
 /// Returns an action's standard output and removes it from the action. The caller frees it.
-///
-/// # Safety
-/// `action` is null or of this library.
 #[entry(on_panic = null_mut(), exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn services__grab_stdout(action: *mut ServiceAction) -> *mut c_char {
-    // SAFETY: the caller's contract, passed on
-    unsafe { Op::of(action) }.map_or(null_mut(), |op| op.stdout_data.take())
+unsafe extern "C-unwind" fn services__grab_stdout(action: Handle<Action>) -> *mut c_char {
+    Op::of(action).map_or(null_mut(), |op| op.stdout_data.take().into_raw())
 }
 
 /// Like `services__grab_stdout()`, for standard error.
-///
-/// # Safety
-/// `action` is null or of this library.
 #[entry(on_panic = null_mut(), exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn services__grab_stderr(action: *mut ServiceAction) -> *mut c_char {
-    // SAFETY: the caller's contract, passed on
-    unsafe { Op::of(action) }.map_or(null_mut(), |op| op.stderr_data.take())
+unsafe extern "C-unwind" fn services__grab_stderr(action: Handle<Action>) -> *mut c_char {
+    Op::of(action).map_or(null_mut(), |op| op.stderr_data.take().into_raw())
 }
 
 /// Converts an agent's exit status to an OCF exit status.
-///
-/// # Safety
-/// The texts are null or strings.
 #[entry(on_panic = ocf::UNKNOWN_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn services_result2ocf(
-    standard: *const c_char,
-    action: *const c_char,
-    exit_status: c_int,
-) -> c_int {
-    // SAFETY: null or strings, by the caller's contract
-    let (standard, action) = unsafe { (text(standard), text(action)) };
+unsafe extern "C-unwind" fn services_result2ocf(standard: Text, action: Text, exit_status: c_int) -> c_int {
+    let standard = standard.decoded();
     let class = standard.as_deref().map_or(Class::Other, class_named);
     if !matches!(class, Class::Ocf | Class::Systemd | Class::Nagios | Class::Lsb) {
         let standard = standard.as_deref().unwrap_or("unspecified");
         log!(Warning, c"services_result2ocf", "Treating result from unknown standard '{standard}' as OCF");
     }
-    class.to_ocf(action.as_deref().unwrap_or_default(), exit_status)
+    class.to_ocf(&action.decoded().unwrap_or_default(), exit_status)
 }
 
 /// Like `services__set_result()`, with a format and its arguments in place of the reason.
-///
-/// # Safety
-/// `action` is null or of this library; format and arguments are printf(3)'s.
 #[entry(exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn services__format_result(
-    action: *mut ServiceAction,
+    action: Handle<Action>,
     agent_status: c_int,
     exec_status: c_int,
     format: *const c_char,
     arguments: ...
 ) {
-    // SAFETY: the caller's contract, passed on
-    unsafe {
-        let reason = formatted(format, arguments);
-        services__set_result(action, agent_status, exec_status, reason.as_ref().map_or(null(), |text| text.as_ptr()));
+    if let Some(op) = &Op::of(action) {
+        // SAFETY: crm/services_internal.h declares the format and its arguments as those of printf(3)
+        set_fields(op, agent_status, exec_status, unsafe { formatted(format, arguments) });
     }
 }

@@ -40,7 +40,7 @@ enum NotStarted {
 
 /// Starts an action's program. For a synchronous action, waits for the end. Returns [`Progress::Ended`] if the result
 /// is set already; otherwise the main loop completes the action.
-pub(crate) fn start(op: Op) -> Progress {
+pub(crate) fn start(op: &Op) -> Progress {
     let spawned = spawn(op);
     if op.synchronous.get() != 0 {
         match spawned {
@@ -63,7 +63,7 @@ pub(crate) fn start(op: Op) -> Progress {
         }
         Err(not_started @ NotStarted::ExecFailed(..)) => {
             notify_forked(op, None);
-            let notification = Source::after(0, move || {
+            let notification = op.after(0, move |op| {
                 op.private().job.take();
                 record_failure(op, not_started);
                 op.end();
@@ -75,13 +75,13 @@ pub(crate) fn start(op: Op) -> Progress {
 }
 
 /// Records the process id, or 0 without a child, and calls the caller's fork callback.
-fn notify_forked(op: Op, child: Option<&Child>) {
+fn notify_forked(op: &Op, child: Option<&Child>) {
     op.pid.set(child.map_or(0, |child| child.pid().cast_signed()));
     op.call(op.private().fork_callback.get());
 }
 
 /// Sets the result of an action that could not start. If exec failed, also appends the message to its standard error.
-fn record_failure(op: Op, not_started: NotStarted) {
+fn record_failure(op: &Op, not_started: NotStarted) {
     let (NotStarted::Refused(outcome) | NotStarted::ExecFailed(outcome, _)) = &not_started;
     results::set(op, outcome);
     if let NotStarted::ExecFailed(_, printed) = &not_started {
@@ -91,7 +91,7 @@ fn record_failure(op: Op, not_started: NotStarted) {
 
 /// Starts the action's program with its arguments, environment and input. Switches to the action's user only if this
 /// process runs as root.
-fn spawn(op: Op) -> Result<Child, NotStarted> {
+fn spawn(op: &Op) -> Result<Child, NotStarted> {
     let private = op.private();
     let exec = private.exec.borrow();
     let Some(exec) = exec.as_ref() else {
@@ -131,7 +131,7 @@ fn spawn(op: Op) -> Result<Child, NotStarted> {
 type Variables = Vec<(OsString, Option<OsString>)>;
 
 /// Returns the action's parameters, with placeholders replaced by the secrets. Fails if a secret is missing, except for a stop.
-fn parameters_with_secrets(op: Op) -> Result<Vec<(CString, Option<CString>)>, NotStarted> {
+fn parameters_with_secrets(op: &Op) -> Result<Vec<(CString, Option<CString>)>, NotStarted> {
     let mut parameters = op.parameters();
     let resource = op.rsc.text().unwrap_or_default();
     let mut missing = false;
@@ -161,7 +161,7 @@ fn parameters_with_secrets(op: Op) -> Result<Vec<(CString, Option<CString>)>, No
 }
 
 /// Returns the environment variables of the program that differ from this process's.
-fn environment(op: Op) -> Result<Variables, NotStarted> {
+fn environment(op: &Op) -> Result<Variables, NotStarted> {
     let is_ocf = op.class() == Class::Ocf;
     let agent = op.agent.text();
     if agent.is_some() && !is_ocf {
@@ -190,7 +190,7 @@ fn environment(op: Op) -> Result<Variables, NotStarted> {
 }
 
 /// Returns a fence agent's input: its parameters, one per line. Leaves out those in which a newline would begin another parameter.
-fn fence_agent_input(op: Op) -> Vec<u8> {
+fn fence_agent_input(op: &Op) -> Vec<u8> {
     let mut text = Vec::new();
     for (name, value) in op.parameters() {
         let line = [name.as_bytes(), b"=", value.as_ref().map_or(b"", |value| value.as_bytes())].concat();
@@ -212,7 +212,7 @@ fn fence_agent_input(op: Op) -> Vec<u8> {
 
 /// Waits for the process of a synchronous action and records its output and result. Kills it after its timeout, but not
 /// its process group.
-fn wait_for_result(op: Op, child: &mut Child) {
+fn wait_for_result(op: &Op, child: &mut Child) {
     let (class, action) = (op.class(), op.action.text().unwrap_or_default());
     let (agent, generic) = (class.agent_label(), class.generic_error(&action));
     let key = format!("{}[{}]", op.name(), child.pid());
@@ -245,7 +245,7 @@ fn wait_for_result(op: Op, child: &mut Child) {
 }
 
 /// Adds a process's output to its action. Returns standard output and standard error as text, too.
-fn take_output(op: Op, child: &mut Child) -> (String, String) {
+fn take_output(op: &Op, child: &mut Child) -> (String, String) {
     let mut take = |stream| {
         child.read(stream);
         child.output_bytes(stream)
@@ -258,20 +258,20 @@ fn take_output(op: Op, child: &mut Child) -> (String, String) {
 
 /// Adds the output pipes, the exit and the timeout of an asynchronous action's process to the main loop. A timeout of 0
 /// means none.
-fn watch_process(op: Op, mut child: Child) {
+fn watch_process(op: &Op, mut child: Child) {
     let listen = |child: &mut Child, stream| {
-        child.stream(stream).map(|fd| Source::readable(fd, Priority::Low, move || read_output(op, stream)))
+        child.stream(stream).map(|fd| op.on_readable(fd, Priority::Low, move |op| read_output(op, stream)))
     };
     let (out, err) = (listen(&mut child, Stream::Out), listen(&mut child, Stream::Err));
-    let end = Source::readable(child.end_fd(), Priority::Normal, move || !complete_if_exited(op));
+    let end = op.on_readable(child.end_fd(), Priority::Normal, |op| !complete_if_exited(op));
     let timeout = op.timeout.get().cast_unsigned();
-    let timer = (timeout != 0).then(|| Source::after(timeout, move || on_timeout(op)));
+    let timer = (timeout != 0).then(|| op.after(timeout, on_timeout));
     let process = Process { out, err, _end: end, timer, timed_out: false, child };
     op.private().job.replace(Some(Job::Process(Box::new(process))));
 }
 
 /// Reads a process's output. Returns false at the end of the stream.
-fn read_output(op: Op, stream: Stream) -> bool {
+fn read_output(op: &Op, stream: Stream) -> bool {
     match &mut *op.private().job.borrow_mut() {
         Some(Job::Process(process)) => {
             process.child.read(stream);
@@ -282,7 +282,7 @@ fn read_output(op: Op, stream: Stream) -> bool {
 }
 
 /// Kills a process after its timeout. Logs a warning if it is still running after [`KILL_TIMEOUT`].
-fn on_timeout(op: Op) {
+fn on_timeout(op: &Op) {
     let name = op.name();
     let mut job = op.private().job.borrow_mut();
     let Some(Job::Process(process)) = &mut *job else { return };
@@ -294,18 +294,18 @@ fn on_timeout(op: Op) {
     kill(op, &process.child);
     process.timed_out = true;
     log!(Debug, c"child_timeout_callback", "{name} process (PID {pid}) timed out");
-    process.timer = Some(Source::after(KILL_TIMEOUT.as_millis() as u32, move || on_timeout(op)));
+    process.timer = Some(op.after(KILL_TIMEOUT.as_millis() as u32, on_timeout));
 }
 
 /// Kills the action's process together with its process group, or alone with `SVC_ACTION_LEAVE_GROUP`. Does not wait.
-fn kill(op: Op, child: &Child) {
+fn kill(op: &Op, child: &Child) {
     let (group, pid) = (op.flags.get() & LEAVE_GROUP == 0, child.pid());
     log!(Debug, c"child_kill_helper", "{}", core_agents::log::kill_text(pid, group));
     child.kill(group);
 }
 
 /// Completes the action if its process has exited, without blocking. Returns false while the process is still running.
-fn complete_if_exited(op: Op) -> bool {
+fn complete_if_exited(op: &Op) -> bool {
     let waited = match &mut *op.private().job.borrow_mut() {
         Some(Job::Process(process)) => process.child.try_wait(),
         _ => return true,
@@ -324,7 +324,7 @@ fn complete_if_exited(op: Op) -> bool {
 }
 
 /// Returns the result for a process that other code of the program already waited for.
-fn unknown_exit(op: Op, errno: Errno) -> Exit {
+fn unknown_exit(op: &Op, errno: Errno) -> Exit {
     let (pid, name) = (op.pid.get(), op.name());
     log!(Notice, c"child_waitpid", "Wait for child process {pid} ({name}) interrupted: {}", errno.desc());
     Exit::Signal(libc::SIGCHLD)
@@ -332,7 +332,7 @@ fn unknown_exit(op: Op, errno: Errno) -> Exit {
 
 /// Records the output and the result of an asynchronous action's process that has exited, and logs them. Then notifies
 /// the caller, after which the action may be freed.
-fn complete(op: Op, exit: Exit) {
+fn complete(op: &Op, exit: Exit) {
     let Some(Job::Process(mut process)) = op.private().job.take() else { return };
     let pid = process.child.pid();
     let (stdout, stderr) = take_output(op, &mut process.child);
@@ -372,7 +372,7 @@ fn complete(op: Op, exit: Exit) {
 /// Kills the process of a cancelled action and completes the action. If the process takes longer than [`KILL_TIMEOUT`] to exit,
 /// the main loop completes the action later. Without a process, drops the action's request to systemd and
 /// returns false; then the caller completes the action.
-pub(crate) fn cancel(op: Op) -> bool {
+pub(crate) fn cancel(op: &Op) -> bool {
     let waited = match &mut *op.private().job.borrow_mut() {
         Some(Job::Process(process)) => {
             kill(op, &process.child);
@@ -393,7 +393,7 @@ pub(crate) fn cancel(op: Op) -> bool {
 }
 
 /// Stops reading the output of an action's process, or waiting for systemd.
-pub(crate) fn stop_listening(op: Op) {
+pub(crate) fn stop_listening(op: &Op) {
     match &mut *op.private().job.borrow_mut() {
         Some(Job::Process(process)) => {
             (process.out, process.err) = (None, None);
@@ -407,7 +407,7 @@ pub(crate) fn stop_listening(op: Op) {
 }
 
 /// Separates an action that is about to be freed from its process. The process continues, and the main loop reaps it.
-pub(crate) fn detach(op: Op) {
+pub(crate) fn detach(op: &Op) {
     let process = match op.private().job.take() {
         Some(Job::Process(process)) => process,
         job => return drop(op.private().job.replace(job)),

@@ -1,15 +1,22 @@
-//! Pointers to actions, and the library's private data for them.
+//! Actions, and the library's private data for them.
+//!
+//! An action is counted. The C caller has one share until the action is freed, and each table and main loop source has its own.
+//! So a callback that frees an action never leaves the library with a dangling pointer.
 
-use capi_ffi::pacemaker::{CText, ServiceAction, Source, entries};
+use capi_ffi::pacemaker::{Priority, ServiceAction, Source, call};
+use capi_ffi::{Handle, Object};
 use core_agents::{Class, Outcome, UnitAction};
 use std::cell::{Cell, RefCell};
 use std::ffi::{CString, c_uint};
 use std::ops::Deref;
-use std::ptr::{NonNull, null_mut};
+use std::os::fd::BorrowedFd;
+use std::rc::{Rc, Weak};
 use sys_process::Child;
 
-/// A caller's function that is notified about an action.
-pub(crate) type Callback = unsafe extern "C-unwind" fn(*mut ServiceAction);
+/// A caller's function that is notified about an action. Only C callers create one.
+#[repr(transparent)]
+#[derive(Clone, Copy)]
+pub(crate) struct Callback(unsafe extern "C-unwind" fn(*mut ServiceAction));
 
 /// `SVC_ACTION_LEAVE_GROUP`: a timeout kills only the process itself, not its process group.
 pub(crate) const LEAVE_GROUP: c_uint = 1;
@@ -32,9 +39,11 @@ pub(crate) struct Private {
     /// The running process or systemd request.
     pub(crate) job: RefCell<Option<Job>>,
     /// Called when the running action has ended.
-    pub(crate) on_end: Cell<Option<fn(Op)>>,
+    pub(crate) on_end: Cell<Option<fn(&Op)>>,
     /// Whether the caller is being notified of the action's end.
     pub(crate) is_finishing: Cell<bool>,
+    /// The C caller's share of the action, until it is freed.
+    of_caller: Cell<Option<Op>>,
 }
 
 /// The running part of an action.
@@ -82,114 +91,126 @@ pub(crate) enum Progress {
     Ended,
 }
 
-/// A pointer to a live action of this library.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Op(NonNull<ServiceAction>);
+/// The public fields of an action of this library.
+#[repr(transparent)]
+pub(crate) struct Action(ServiceAction);
+
+/// An action with its private data. The public field `opaque` points to it.
+pub(crate) struct Whole {
+    action: Action,
+    private: Private,
+}
+
+// SAFETY: `Op::new` sets `opaque` to the address that `Rc::into_raw` has; `of_caller` keeps a share until the action is freed
+unsafe impl Object for Action {
+    type State = Whole;
+
+    fn state(&self) -> *const Whole {
+        self.0.opaque.cast()
+    }
+}
+
+/// A share of an action. Two are equal if they belong to the same action.
+#[derive(Clone)]
+pub(crate) struct Op(Rc<Whole>);
 
 // SAFETY: only one thread at a time uses the library, as with the reference; only the library's tables need this
+#[expect(clippy::non_send_fields_in_send_ty, reason = "the reference count is under the same rule")]
 unsafe impl Send for Op {}
 
+impl PartialEq for Op {
+    fn eq(&self, other: &Op) -> bool {
+        Rc::ptr_eq(&self.0, &other.0)
+    }
+}
+
 impl Op {
-    /// Wraps a C caller's action. Returns `None` for null.
-    ///
-    /// # Safety
-    /// `action` is null, which gives `None`, or of this library, and lives as long as the result is used.
-    pub(crate) unsafe fn of(action: *mut ServiceAction) -> Option<Op> {
-        NonNull::new(action).map(Op)
+    /// Returns a share of a C caller's action, or `None` for null.
+    pub(crate) fn of(action: Handle<Action>) -> Option<Op> {
+        action.state().map(Op)
     }
 
-    /// Creates an empty action.
+    /// Creates an empty action, which lives at least until [`Op::release`].
     pub(crate) fn new() -> Op {
-        let action = Box::leak(Box::new(ServiceAction {
-            id: CText::default(),
-            rsc: CText::default(),
-            action: CText::default(),
-            interval_ms: Cell::new(0),
-            standard: CText::default(),
-            provider: CText::default(),
-            agent: CText::default(),
-            timeout: Cell::new(0),
-            params: Cell::new(null_mut()),
-            rc: Cell::new(0),
-            pid: Cell::new(0),
-            cancel: Cell::new(0),
-            status: Cell::new(0),
-            sequence: Cell::new(0),
-            expected_rc: Cell::new(0),
-            synchronous: Cell::new(0),
-            flags: Cell::new(0),
-            stderr_data: CText::default(),
-            stdout_data: CText::default(),
-            cb_data: Cell::new(null_mut()),
-            opaque: Cell::new(Box::into_raw(Box::<Private>::default()).cast()),
+        let op = Op(Rc::new_cyclic(|whole: &Weak<Whole>| Whole {
+            action: Action(ServiceAction { opaque: whole.as_ptr().cast_mut().cast(), ..ServiceAction::default() }),
+            private: Private::default(),
         }));
-        Op(NonNull::from(action))
+        op.private().of_caller.set(Some(op.clone()));
+        op
     }
 
-    /// Frees the action and everything that it owns.
-    ///
-    /// # Safety
-    /// The action is not used any more.
-    pub(crate) unsafe fn free(self) {
-        // SAFETY: made by `new`, and not used any more
-        let action = unsafe { Box::from_raw(self.0.as_ptr()) };
-        // SAFETY: the same
-        drop(unsafe { Box::from_raw(action.opaque.get().cast::<Private>()) });
-        let texts = [&action.id, &action.rsc, &action.action, &action.standard, &action.provider, &action.agent];
-        for text in texts.into_iter().chain([&action.stderr_data, &action.stdout_data]) {
-            text.clear();
-        }
-        let parameters = action.params.get();
-        if !parameters.is_null() {
-            // SAFETY: g_hash_table_destroy(): the action's own table
-            unsafe { glib_sys::g_hash_table_destroy(parameters) };
-        }
+    /// Ends the C caller's share, and those of the action's own timers and job. The last share frees the action.
+    pub(crate) fn release(&self) {
+        let private = self.private();
+        private.repeat.take();
+        private.job.take();
+        private.of_caller.take();
     }
 
-    pub(crate) fn as_ptr(self) -> *mut ServiceAction {
-        self.0.as_ptr()
+    /// Returns the pointer that C callers have.
+    pub(crate) fn as_ptr(&self) -> *mut ServiceAction {
+        (&raw const self.0.action.0).cast_mut()
     }
 
-    /// Returns the library's private data, which is in the action's field `opaque`.
+    /// Returns the library's private data.
     pub(crate) fn private(&self) -> &Private {
-        // SAFETY: made by `new` together with the action; only `free` ends it
-        unsafe { &*self.opaque.get().cast::<Private>() }
+        &self.0.private
     }
 
     /// Calls one of the caller's functions, if it is set.
-    pub(crate) fn call(self, callback: Option<Callback>) {
-        if let Some(callback) = callback {
-            // SAFETY: the caller's function, for an action that lives
-            capi_ffi::pacemaker::call(|| unsafe { callback(self.as_ptr()) });
+    pub(crate) fn call(&self, callback: Option<Callback>) {
+        if let Some(Callback(callback)) = callback {
+            // SAFETY: a callback for actions, by its type's invariant; this share keeps the action alive
+            call(|| unsafe { callback(self.as_ptr()) });
         }
     }
 
+    /// Does [`Source::after`] for this action.
+    pub(crate) fn after(&self, milliseconds: u32, then: impl FnOnce(&Op) + 'static) -> Source {
+        let op = self.clone();
+        Source::after(milliseconds, move || then(&op))
+    }
+
+    /// Does [`Source::readable`] for this action.
+    pub(crate) fn on_readable(
+        &self,
+        fd: BorrowedFd<'_>,
+        priority: Priority,
+        read: impl Fn(&Op) -> bool + 'static,
+    ) -> Source {
+        let op = self.clone();
+        Source::readable(fd, priority, move || read(&op))
+    }
+
     /// Reports that the running action has its result. The action may be freed then.
-    pub(crate) fn end(self) {
+    pub(crate) fn end(&self) {
         if let Some(on_end) = self.private().on_end.get() {
             on_end(self);
         }
     }
 
     /// Returns the class of the action's agent.
-    pub(crate) fn class(self) -> Class {
+    pub(crate) fn class(&self) -> Class {
         self.standard.text().map_or(Class::Program, |name| class_named(&name))
     }
 
     /// Returns whether the action has an interval, even if it is cancelled.
-    pub(crate) fn is_recurring(self) -> bool {
+    pub(crate) fn is_recurring(&self) -> bool {
         self.interval_ms.get() != 0
     }
 
     /// Returns the action's name for log lines.
-    pub(crate) fn name(self) -> String {
+    pub(crate) fn name(&self) -> String {
         self.id.text().unwrap_or_else(|| "(null)".to_owned())
     }
 
     /// Returns the action's parameters. A value may be null.
-    pub(crate) fn parameters(self) -> Vec<(CString, Option<CString>)> {
-        // SAFETY: null or a table of strings, as `crm/services.h` says; it does not change meanwhile
-        unsafe { entries(self.params.get()) }
+    pub(crate) fn parameters(&self) -> Vec<(CString, Option<CString>)> {
+        let table = self.params.take();
+        let parameters = table.as_table().entries();
+        self.params.set(table);
+        parameters
     }
 }
 
@@ -197,8 +218,7 @@ impl Deref for Op {
     type Target = ServiceAction;
 
     fn deref(&self) -> &ServiceAction {
-        // SAFETY: live, by the contract of `of`; all fields are cells
-        unsafe { self.0.as_ref() }
+        &self.0.action.0
     }
 }
 

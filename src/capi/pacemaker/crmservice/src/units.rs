@@ -30,7 +30,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const EXECUTE: &CStr = c"services__execute_systemd";
 
 /// The recipient of a reply.
-#[derive(Clone, Copy)]
 enum ReplyTarget {
     Action(Op),
     /// A reload of systemd. Its reply is only logged.
@@ -118,7 +117,7 @@ fn read_replies() -> bool {
             }
             Received::JobRemoved(job) => {
                 if let Some(op) = with_systemd(|systemd| systemd.jobs.remove(&job)) {
-                    on_job_removed(op);
+                    on_job_removed(&op);
                 }
             }
             Received::UnitChanged(_) => {}
@@ -140,7 +139,7 @@ fn read_replies() -> bool {
 /// Passes systemd's reply to the action that waits for it. For a reload, only logs a refusal.
 fn handle_reply(target: ReplyTarget, reply: UnitAnswer) {
     match (target, reply) {
-        (ReplyTarget::Action(op), reply) => handle_action_reply(op, reply),
+        (ReplyTarget::Action(op), reply) => handle_action_reply(&op, reply),
         (ReplyTarget::Reload, UnitAnswer::Refused(_, reason)) => {
             log!(Warning, c"systemd_daemon_reload_complete", "{}", reload_error_text(&reason));
         }
@@ -163,7 +162,7 @@ fn call_and_wait(bus: &Bus, call: &UnitCall, limit: Duration) -> UnitAnswer {
 }
 
 /// Returns the time limit for a reply: the action's timeout, or the bus's default if that is not positive.
-fn reply_timeout(op: Op) -> Duration {
+fn reply_timeout(op: &Op) -> Duration {
     u64::try_from(op.timeout.get()).ok().filter(|time| *time > 0).map_or(TIMEOUT, Duration::from_millis)
 }
 
@@ -221,14 +220,14 @@ fn generate_metadata(bus: &Bus, name: &str, limit: Duration) -> String {
 }
 
 /// Starts an action on a unit. Waits for its end if it is synchronous.
-pub(crate) fn start(op: Op) -> Progress {
+pub(crate) fn start(op: &Op) -> Progress {
     let Some(outcome) = start_action(op) else { return Progress::Running };
     results::set(op, &outcome);
     Progress::Ended
 }
 
 /// Starts an action. Returns its result, or `None` if it is still running.
-fn start_action(op: Op) -> Option<Outcome> {
+fn start_action(op: &Op) -> Option<Outcome> {
     let (Some(action), Some(agent)) = (op.action.text(), op.agent.text()) else {
         return Some(Outcome::with_reason(ocf::NOT_CONFIGURED, ExecStatus::ErrorFatal, "Bug in action caller"));
     };
@@ -247,7 +246,7 @@ fn start_action(op: Op) -> Option<Outcome> {
         if !with_systemd(|systemd| std::mem::replace(&mut systemd.watches_jobs, true)) {
             bus.watch_jobs();
         }
-        let timeout = Source::after(op.timeout.get().cast_unsigned().saturating_add(GRACE), move || on_timeout(op));
+        let timeout = op.after(op.timeout.get().cast_unsigned().saturating_add(GRACE), on_timeout);
         let job = UnitJob { unit, number: 0, result: None, is_checking: false, retry: None, _timeout: timeout };
         return send_call(op, &bus, job, call);
     }
@@ -266,7 +265,7 @@ fn start_action(op: Op) -> Option<Outcome> {
 }
 
 /// Blocks until the job of a synchronous action has ended, if it has one, and returns the action's result.
-fn await_job(op: Op, bus: &Bus, unit: &UnitAction, accepted: Outcome) -> Outcome {
+fn await_job(op: &Op, bus: &Bus, unit: &UnitAction, accepted: Outcome) -> Outcome {
     let Some((job_query, state_query)) = unit.job_query().zip(state_query(unit)) else { return accepted };
     let limit = reply_timeout(op);
     let start = Instant::now();
@@ -292,7 +291,7 @@ fn state_query(unit: &UnitAction) -> Option<UnitCall> {
 }
 
 /// Returns the result of an action whose job has left the unit in a state.
-fn judge_job(op: Op, accepted: Outcome, state: &UnitAnswer) -> Outcome {
+fn judge_job(op: &Op, accepted: Outcome, state: &UnitAnswer) -> Outcome {
     let UnitAnswer::Text(state) = state else {
         return Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Error, "Could not get the unit's state from DBus");
     };
@@ -309,12 +308,12 @@ fn judge_job(op: Op, accepted: Outcome, state: &UnitAnswer) -> Outcome {
 }
 
 /// Returns " for resource ID" for log lines, or an empty text if the action has no resource.
-fn resource_log_suffix(op: Op) -> String {
+fn resource_log_suffix(op: &Op) -> String {
     op.rsc.text().map_or_else(String::new, |resource| format!(" for resource {resource}"))
 }
 
 /// Logs why systemd refused a call.
-fn log_refusal(op: Op, reply: &UnitAnswer) {
+fn log_refusal(op: &Op, reply: &UnitAnswer) {
     if let UnitAnswer::Refused(_, reason) = reply {
         let (action, agent) = (op.action.text().unwrap_or_default(), op.agent.text().unwrap_or_default());
         let resource = resource_log_suffix(op);
@@ -328,7 +327,7 @@ fn log_refusal(op: Op, reply: &UnitAnswer) {
 
 /// Writes or removes the unit's override file. If that succeeds, requests a reload of systemd without waiting. Does
 /// nothing for `None`.
-fn apply_override(op: Op, bus: &Bus, change: Option<Override>) {
+fn apply_override(op: &Op, bus: &Bus, change: Option<Override>) {
     let (Some(change), Some(agent)) = (change, op.agent.text()) else { return };
     let changed = match change {
         Override::Write => sys_agents::write_override(&agent).map_err(|(file, error)| {
@@ -350,12 +349,12 @@ fn apply_override(op: Op, bus: &Bus, change: Option<Override>) {
 
 /// Sends an action's call without waiting, and marks the action as pending. Returns `None`, or the action's result if
 /// the call can't be sent.
-fn send_call(op: Op, bus: &Bus, mut job: UnitJob, call: UnitCall) -> Option<Outcome> {
+fn send_call(op: &Op, bus: &Bus, mut job: UnitJob, call: UnitCall) -> Option<Outcome> {
     let Some(number) = bus.send(&call) else {
         return Some(Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Error, CALL_NOT_SENT));
     };
     results::set(op, &Outcome::new(ocf::UNKNOWN, ExecStatus::Pending));
-    with_systemd(|systemd| systemd.pending.insert(number, (ReplyTarget::Action(op), call)));
+    with_systemd(|systemd| systemd.pending.insert(number, (ReplyTarget::Action(op.clone()), call)));
     job.number = number;
     op.private().job.replace(Some(Job::Unit(Box::new(job))));
     None
@@ -363,7 +362,7 @@ fn send_call(op: Op, bus: &Bus, mut job: UnitJob, call: UnitCall) -> Option<Outc
 
 /// Advances an asynchronous action by systemd's reply: sends the next call, retries later, waits for the job or ends
 /// the action.
-fn handle_action_reply(op: Op, reply: UnitAnswer) {
+fn handle_action_reply(op: &Op, reply: UnitAnswer) {
     let Some(Job::Unit(mut job)) = op.private().job.take() else { return };
     if let Some(result) = job.result.take() {
         let was_checking = std::mem::take(&mut job.is_checking);
@@ -387,7 +386,7 @@ fn handle_action_reply(op: Op, reply: UnitAnswer) {
 }
 
 /// Sends an action's next call, or ends the action if that fails.
-fn send_next_call(op: Op, job: UnitJob, change: Option<Override>, call: Option<UnitCall>) {
+fn send_next_call(op: &Op, job: UnitJob, change: Option<Override>, call: Option<UnitCall>) {
     let outcome = match (bus(), call) {
         (Some(bus), Some(call)) => {
             apply_override(op, &bus, change);
@@ -402,24 +401,24 @@ fn send_next_call(op: Op, job: UnitJob, change: Option<Override>, call: Option<U
 
 /// Sets the result of an action whose [`UnitJob`] has been removed, and notifies the caller. The action may be freed
 /// then.
-fn finish_action(op: Op, outcome: &Outcome) {
-    with_systemd(|systemd| systemd.jobs.retain(|_, other| *other != op));
+fn finish_action(op: &Op, outcome: &Outcome) {
+    with_systemd(|systemd| systemd.jobs.retain(|_, other| other != op));
     results::set(op, outcome);
     op.end();
 }
 
 /// Keeps a result until systemd signals the end of its job. The signal may get lost, so the job is also polled.
-fn wait_for_job(op: Op, mut job: UnitJob, result: Outcome) {
+fn wait_for_job(op: &Op, mut job: UnitJob, result: Outcome) {
     if let Some(path) = job.unit.job().map(str::to_owned) {
-        with_systemd(|systemd| systemd.jobs.insert(path, op));
+        with_systemd(|systemd| systemd.jobs.insert(path, op.clone()));
     }
     job.result = Some(result);
     schedule_retry(op, job);
 }
 
 /// Repeats an action's call after [`RETRY_DELAY`].
-fn schedule_retry(op: Op, mut job: UnitJob) {
-    job.retry = Some(Source::after(RETRY_DELAY, move || {
+fn schedule_retry(op: &Op, mut job: UnitJob) {
+    job.retry = Some(op.after(RETRY_DELAY, |op| {
         let Some(Job::Unit(mut job)) = op.private().job.take() else { return };
         job.retry = None;
         let call = if job.result.is_some() { job.unit.job_query() } else { job.unit.repeated() };
@@ -429,8 +428,8 @@ fn schedule_retry(op: Op, mut job: UnitJob) {
 }
 
 /// Asks for the state in which an action's job has left its unit.
-fn check_unit(op: Op, mut job: UnitJob) {
-    with_systemd(|systemd| systemd.jobs.retain(|_, other| *other != op));
+fn check_unit(op: &Op, mut job: UnitJob) {
+    with_systemd(|systemd| systemd.jobs.retain(|_, other| other != op));
     job.retry = None;
     job.is_checking = true;
 
@@ -439,21 +438,21 @@ fn check_unit(op: Op, mut job: UnitJob) {
 }
 
 /// Continues the action that waited for a systemd job.
-fn on_job_removed(op: Op) {
+fn on_job_removed(op: &Op) {
     let Some(Job::Unit(job)) = op.private().job.take() else { return };
     with_systemd(|systemd| systemd.pending.remove(&job.number));
     check_unit(op, *job);
 }
 
 /// Ends an action that exceeded its timeout and [`GRACE`].
-fn on_timeout(op: Op) {
+fn on_timeout(op: &Op) {
     abandon_request(op);
     results::set(op, &timeout_outcome(op));
     op.end();
 }
 
 /// Logs an action's timeout, and returns its result.
-fn timeout_outcome(op: Op) -> Outcome {
+fn timeout_outcome(op: &Op) -> Outcome {
     let (action, agent) = (op.action.text().unwrap_or_default(), op.agent.text().unwrap_or_default());
     let resource = op.rsc.text().unwrap_or_else(|| "(null)".to_owned());
     log!(Info, c"systemd_timeout_callback", "{action} action for systemd unit {agent} named '{resource}' timed out");
@@ -463,13 +462,13 @@ fn timeout_outcome(op: Op) -> Outcome {
 
 /// Drops an action's job and timers, so that later replies and signals of systemd for it are ignored. Does not notify
 /// the caller.
-pub(crate) fn abandon_request(op: Op) {
+pub(crate) fn abandon_request(op: &Op) {
     let job = op.private().job.take();
     if let Some(Job::Unit(job)) = &job {
         log!(Debug, c"services_action_cleanup", "Will ignore any result of canceled systemd op {}", op.name());
         with_systemd(|systemd| {
             systemd.pending.remove(&job.number);
-            systemd.jobs.retain(|_, other| *other != op);
+            systemd.jobs.retain(|_, other| other != op);
         });
     }
 }

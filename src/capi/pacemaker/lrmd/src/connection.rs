@@ -1,9 +1,11 @@
 //! A connection to an executor: joins a session of `pacemaker_client` with a transport, converts its errors to C's, and passes its
 //! events to callbacks. The session is only borrowed for single steps, and never while a transport waits or a callback runs.
 
-use crate::events;
-use crate::types::{Event, EventCallback, Lrmd, ProxyCallback};
-use capi_ffi::pacemaker::{log, results};
+use crate::events::EventCallback;
+use crate::types::{Event, Lrmd, ProxyCallback};
+use crate::xml;
+use capi_ffi::pacemaker::{call, log, results};
+use capi_ffi::{Backlink, Out, write_optional};
 use core_messages::executor::rc_of;
 use core_types::Release;
 use core_xml::{Document, Form};
@@ -13,10 +15,8 @@ use pacemaker_client::session::{Request, Session as _};
 use std::cell::{Cell, RefCell};
 use std::ffi::{CStr, CString, c_int, c_void};
 use std::os::fd::RawFd;
-use std::ptr::null_mut;
 use std::rc::Rc;
 use std::time::Instant;
-use sys_xml::node;
 
 pub(crate) const EINVAL: c_int = -libc::EINVAL;
 pub(crate) const ENOTCONN: c_int = -libc::ENOTCONN;
@@ -54,10 +54,9 @@ pub(crate) trait Transport {
 
 /// The private data of an `lrmd_t`. The main loop's sources share it, so that it stays valid if a callback deletes the `lrmd_t`.
 pub(crate) struct Connection {
-    /// Null once the `lrmd_t` is deleted.
-    handle: Cell<*mut Lrmd>,
+    pub(crate) handle: Backlink<Lrmd>,
     pub(crate) callback: Cell<Option<EventCallback>>,
-    pub(crate) proxy: Cell<Option<(ProxyCallback, *mut c_void)>>,
+    proxy: Cell<Option<(ProxyCallback, *mut c_void)>>,
     /// Each registration starts a new one.
     session: RefCell<Session>,
     /// The remote node's name in the cluster.
@@ -67,9 +66,13 @@ pub(crate) struct Connection {
 
 impl Connection {
     /// Creates the private data of `handle`, without callbacks. Does not connect.
-    pub(crate) fn new(handle: *mut Lrmd, remote_name: Option<CString>, transport: Rc<dyn Transport>) -> Connection {
+    pub(crate) fn new(
+        handle: Backlink<Lrmd>,
+        remote_name: Option<CString>,
+        transport: Rc<dyn Transport>,
+    ) -> Connection {
         Connection {
-            handle: Cell::new(handle),
+            handle,
             callback: Cell::default(),
             proxy: Cell::default(),
             session: RefCell::new(new_session(&*transport, None, false)),
@@ -78,30 +81,12 @@ impl Connection {
         }
     }
 
-    /// Returns the connection of an `lrmd_t`, or `None` for null.
+    /// Sets or removes the callback for messages of a remote node's clients.
     ///
     /// # Safety
-    /// `lrmd` is null or of this library and not deleted.
-    pub(crate) unsafe fn of(lrmd: *mut Lrmd) -> Option<Rc<Connection>> {
-        // SAFETY: null or of this library, by the caller's contract
-        let own = unsafe { lrmd.as_ref() }?.own.cast::<Connection>();
-        if own.is_null() {
-            return None;
-        }
-        // SAFETY: made by Rc::into_raw() in `new`; the `lrmd_t` owns a reference
-        unsafe {
-            Rc::increment_strong_count(own);
-            Some(Rc::from_raw(own))
-        }
-    }
-
-    /// Records that the `lrmd_t` is deleted.
-    pub(crate) fn clear_handle(&self) {
-        self.handle.set(null_mut());
-    }
-
-    pub(crate) fn handle(&self) -> *mut Lrmd {
-        self.handle.get()
+    /// The callback accepts `data`, and only borrows its message.
+    pub(crate) unsafe fn set_proxy(&self, callback: Option<ProxyCallback>, data: *mut c_void) {
+        self.proxy.set(callback.map(|callback| (callback, data)));
     }
 
     pub(crate) fn remote_name(&self) -> Option<&CStr> {
@@ -131,11 +116,7 @@ impl Connection {
     /// Calls the callback with an event that has only a kind and, for a connection, a result.
     pub(crate) fn report_event(&self, kind: u32, code: c_int) {
         if let Some(callback) = self.callback.get() {
-            let mut event = Event::new(kind, self.remote_name());
-            event.connection_code = code;
-            let event = &raw mut event;
-            // SAFETY: the caller's function; the event lives until it returns
-            capi_ffi::pacemaker::call(|| unsafe { callback(event) });
+            callback.report(Event { connection_code: code, ..Event::new(kind, self.remote_name()) });
         }
     }
 
@@ -153,21 +134,25 @@ impl Connection {
     pub(crate) fn deliver(&self, event: &executor::Event) {
         if let executor::Event::Relayed(notice) = event {
             self.call_proxy(notice.message());
-        } else if let Some(callback) = self.callback.get() {
-            // SAFETY: the caller's function
-            unsafe { events::report(callback, self.remote_name(), event) };
+        } else if let Some(callback) = self.callback.get()
+            && let Some(event) = Event::of(event, self.remote_name())
+        {
+            callback.report(event);
         }
     }
 
     /// Passes a message of a remote node's client to the proxy callback.
     fn call_proxy(&self, notice: &Document) {
-        let (Some((callback, data)), false) = (self.proxy.get(), self.handle().is_null()) else { return };
-        let Some(created) = node::create(notice) else { return };
-        let (handle, message) = (self.handle(), created.as_ptr());
-        // SAFETY: the caller's function; the node lives until it returns
-        capi_ffi::pacemaker::call(|| unsafe { callback(handle, data, message) });
-        // SAFETY: created above, and not used any more
-        unsafe { node::free(message) };
+        let Some((callback, data)) = self.proxy.get() else { return };
+        let lrmd = self.handle.as_ptr();
+        if lrmd.is_null() {
+            return;
+        }
+
+        xml::with_node(notice, |message| {
+            // SAFETY: the callback accepts its data, as `set_proxy` requires; the object lives, and so does the node
+            call(|| unsafe { callback(lrmd, data, message) });
+        });
     }
 
     /// Sends a proxy's message without waiting for its reply. Returns a number that is not negative.
@@ -277,13 +262,9 @@ impl Connection {
 
     /// Connects and registers. With a null `fd`, the main loop handles events. Otherwise, `fd` receives the descriptor, and the
     /// caller polls it.
-    ///
-    /// # Safety
-    /// `fd` is null or valid for a write.
-    pub(crate) unsafe fn connect(self: &Rc<Self>, name: Option<&str>, fd: *mut c_int) -> Result<(), c_int> {
-        let connected = Rc::clone(&self.transport).connect(self, fd.is_null());
-        // SAFETY: null or valid for a write, by the caller's contract
-        unsafe { capi_ffi::set(fd, connected?) };
+    pub(crate) fn connect(self: &Rc<Self>, name: Option<&str>, fd: Out<c_int>) -> Result<(), c_int> {
+        let connected = Rc::clone(&self.transport).connect(self, fd.is_none())?;
+        write_optional(fd, connected);
         self.register(name)
     }
 

@@ -1,7 +1,7 @@
 //! Finds the key that remote executors and their clients share.
 
-use capi_ffi::Lock;
 use capi_ffi::pacemaker::{entry, log, results};
+use capi_ffi::{Lock, Out};
 use pacemaker_client::{KeyLocation, key_locations, read_key};
 use std::ffi::{CStr, c_int, c_uint};
 use std::ptr::NonNull;
@@ -102,21 +102,10 @@ fn to_gnutls_datum(key: &[u8]) -> Result<Datum, c_int> {
 }
 
 /// Returns a copy of the key, for `gnutls_free()`.
-///
-/// # Safety
-/// `key` is null or valid for a write.
 #[entry(on_panic = libc::ENOKEY, exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn lrmd__init_remote_key(key: *mut Datum) -> c_int {
-    if key.is_null() {
-        return libc::ENOKEY;
-    }
-    match load_key().and_then(|found| to_gnutls_datum(&found)) {
-        Ok(found) => {
-            // SAFETY: valid for a write, by the caller's contract
-            unsafe { key.write(found) };
-            0
-        }
-        Err(code) => code,
-    }
+unsafe extern "C-unwind" fn lrmd__init_remote_key(key: Out<Datum>) -> c_int {
+    let Some(key) = key else { return libc::ENOKEY };
+    let found = load_key().and_then(|found| to_gnutls_datum(&found));
+    found.map(|found| key.write(found)).err().unwrap_or(0)
 }

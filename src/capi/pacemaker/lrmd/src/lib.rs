@@ -31,3 +31,4 @@ mod tls;
 mod types;
 #[cfg(pacemaker_3)]
 mod versions;
+mod xml;

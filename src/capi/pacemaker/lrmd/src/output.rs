@@ -1,11 +1,9 @@
 //! Formats lists of agents, providers and standards for the tools, as messages of libcrmcommon's output objects.
 
-use crate::lists::lrmd_list_freeall;
-use crate::types::List;
-use capi_ffi::pacemaker::{OutputMessage, OutputObject, entry, text};
-use std::ffi::{CStr, CString, VaList, c_char, c_int};
-use std::ptr::null;
-use sys_xml::node;
+use crate::types::Name;
+use capi_ffi::Text;
+use capi_ffi::pacemaker::{Chain, OutputMessage, Owned, Printer, c_text, elements, entry};
+use std::ffi::{CStr, VaList, c_int};
 
 /// The messages. The first argument of each is a list, which it frees.
 const MESSAGES: [OutputMessage; 7] = [
@@ -18,162 +16,98 @@ const MESSAGES: [OutputMessage; 7] = [
     OutputMessage::new(c"standards-list", c"default", standards_text),
 ];
 
+/// Takes over the list of a message, and copies the `N` strings after it.
+///
+/// # Safety
+/// The arguments are a list of this library, which the caller gives up, and `N` strings. Each may be null.
+unsafe fn read_arguments<const N: usize>(mut arguments: VaList<'_>) -> (Chain<Name>, [Option<String>; N]) {
+    // SAFETY: the first argument is null or such a list
+    let names = Chain::from(unsafe { Owned::from_raw(arguments.next_arg::<*mut Name>()) });
+    // SAFETY: each of the next `N` arguments is null or a string
+    let texts = std::array::from_fn(|_| unsafe { Text::from_ptr(arguments.next_arg()) }.owned());
+    (names, texts)
+}
+
 /// Returns the names in a list.
-///
-/// # Safety
-/// `list` is null or a list that lives as long as `'a` and doesn't change.
-unsafe fn names<'a>(list: *const List) -> impl Iterator<Item = &'a CStr> {
-    // SAFETY: null or a list's element, by the caller's contract
-    std::iter::successors(unsafe { list.as_ref() }, |each| unsafe { each.next.as_ref() })
-        .filter(|each| !each.value.is_null())
-        // SAFETY: not null, and a string
-        .map(|each| unsafe { CStr::from_ptr(each.value) })
+fn values(names: &Chain<Name>) -> impl Iterator<Item = &CStr> {
+    elements(names.first()).filter_map(|name| name.value.get())
 }
 
-/// Adds an element to XML output and makes it the parent of the following ones. Leaves out attributes without a value.
-///
-/// # Safety
-/// `out` is a live object. The values are null or strings.
-unsafe fn begin_parent(out: *mut OutputObject, name: &CStr, attributes: &[(&str, *const c_char)]) {
-    // SAFETY: the caller's contract; a new node
-    unsafe {
-        let element = OutputObject::add_element(out, name, None);
-        for (name, value) in attributes.iter().filter(|(_, value)| !value.is_null() && !element.is_null()) {
-            node::set_attribute(element.cast(), name, text(*value).as_deref());
-        }
-        OutputObject::enter_element(out, element);
-    }
-}
-
-/// Adds an element for each name, and frees the list. Returns 0.
-///
-/// # Safety
-/// `out` is a live object; `items` is null or a list of this library.
-unsafe fn add_name_elements(out: *mut OutputObject, items: *mut List, element: &CStr) -> c_int {
-    // SAFETY: the caller's contract
-    unsafe {
-        for name in names(items) {
-            OutputObject::add_element(out, element, Some(name));
-        }
-        lrmd_list_freeall(items);
-    }
+/// Prints names as a list with a title. Returns 0.
+fn print_list(out: Printer, names: &Chain<Name>, title: &CStr) -> c_int {
+    out.list(title, || values(names).for_each(|name| out.item(None, name)));
     0
 }
 
-/// Returns the caller's string, or `None` if it is null or empty.
-///
-/// # Safety
-/// `text` is null or a string that lives as long as `'a`.
-unsafe fn non_empty<'a>(text: *const c_char) -> Option<&'a CStr> {
-    // SAFETY: not null, and a string
-    let text = if text.is_null() { None } else { Some(unsafe { CStr::from_ptr(text) }) };
+/// Adds an element for each name. Returns 0.
+fn add_name_elements(out: Printer, names: &Chain<Name>, element: &CStr) -> c_int {
+    values(names).for_each(|name| out.add_text_element(element, name));
+    0
+}
+
+/// Returns a text unless it is empty.
+fn non_empty(text: Option<String>) -> Option<String> {
     text.filter(|text| !text.is_empty())
 }
 
-/// Prints names as a list with a title, and frees them. Returns 0.
-///
-/// # Safety
-/// `out` is a live object; `items` is null or a list of this library.
-unsafe fn print_list(out: *mut OutputObject, items: *mut List, title: &CStr) -> c_int {
-    // SAFETY: the caller's contract
-    unsafe {
-        OutputObject::list(out, title, names(items));
-        lrmd_list_freeall(items);
-    }
-    0
-}
-
 /// Prints a list of standards.
-///
-/// # Safety
-/// `out` is a live object. The first argument is null or a list of this library.
 #[entry(on_panic = libc::EINVAL)]
-unsafe extern "C-unwind" fn standards_text(out: *mut OutputObject, mut arguments: VaList<'_>) -> c_int {
-    // SAFETY: the caller's contract
-    unsafe { print_list(out, arguments.next_arg(), c"Standards") }
+unsafe extern "C-unwind" fn standards_text(out: Printer, arguments: VaList<'_>) -> c_int {
+    // SAFETY: `standards-list` has a list
+    let (names, []) = unsafe { read_arguments(arguments) };
+    print_list(out, &names, c"Standards")
 }
 
 /// Prints a list of providers.
-///
-/// # Safety
-/// As for [`standards_text`].
 #[entry(on_panic = libc::EINVAL)]
-unsafe extern "C-unwind" fn providers_text(out: *mut OutputObject, mut arguments: VaList<'_>) -> c_int {
-    // SAFETY: the caller's contract
-    unsafe { print_list(out, arguments.next_arg(), c"Providers") }
+unsafe extern "C-unwind" fn providers_text(out: Printer, arguments: VaList<'_>) -> c_int {
+    // SAFETY: `providers-list` and `alternatives-list` begin with a list
+    let (names, []) = unsafe { read_arguments(arguments) };
+    print_list(out, &names, c"Providers")
 }
 
 /// Prints the XML of `providers-list`: OCF providers, with the agent as an attribute unless it is null.
-///
-/// # Safety
-/// As for [`standards_text`]. The agent follows, which is null or a string.
 #[entry(on_panic = libc::EINVAL)]
-unsafe extern "C-unwind" fn providers_xml(out: *mut OutputObject, mut arguments: VaList<'_>) -> c_int {
-    // SAFETY: the caller's contract
-    unsafe {
-        let items = arguments.next_arg();
-        let agent = arguments.next_arg();
-        begin_parent(out, c"providers", &[("standard", c"ocf".as_ptr()), ("agent", agent)]);
-        add_name_elements(out, items, c"provider")
-    }
+unsafe extern "C-unwind" fn providers_xml(out: Printer, arguments: VaList<'_>) -> c_int {
+    // SAFETY: `providers-list` has a list and an agent
+    let (names, [agent]) = unsafe { read_arguments(arguments) };
+    out.enter_element(c"providers", &[("standard", Some("ocf")), ("agent", agent.as_deref())]);
+    add_name_elements(out, &names, c"provider")
 }
 
 /// Prints the XML of `alternatives-list`: the providers that have an agent.
-///
-/// # Safety
-/// As for [`providers_xml`].
 #[entry(on_panic = libc::EINVAL)]
-unsafe extern "C-unwind" fn alternatives_xml(out: *mut OutputObject, mut arguments: VaList<'_>) -> c_int {
-    // SAFETY: the caller's contract
-    unsafe {
-        let items = arguments.next_arg();
-        let agent = arguments.next_arg();
-        begin_parent(out, c"providers", &[("for", agent)]);
-        add_name_elements(out, items, c"provider")
-    }
+unsafe extern "C-unwind" fn alternatives_xml(out: Printer, arguments: VaList<'_>) -> c_int {
+    // SAFETY: `alternatives-list` has a list and an agent
+    let (names, [agent]) = unsafe { read_arguments(arguments) };
+    out.enter_element(c"providers", &[("for", agent.as_deref())]);
+    add_name_elements(out, &names, c"provider")
 }
 
 /// Prints a list of agents, titled with the provider or else the standard.
-///
-/// # Safety
-/// As for [`standards_text`]. The standard and the provider follow, which are null or strings.
 #[entry(on_panic = libc::EINVAL)]
-unsafe extern "C-unwind" fn agents_text(out: *mut OutputObject, mut arguments: VaList<'_>) -> c_int {
-    // SAFETY: the caller's contract
-    unsafe {
-        let items = arguments.next_arg();
-        let standard = non_empty(arguments.next_arg());
-        let provider = non_empty(arguments.next_arg());
-
-        let named = provider.or(standard).unwrap_or_default();
-        let title = CString::new([named.to_bytes(), b" agents"].concat()).unwrap_or_default();
-        print_list(out, items, &title)
-    }
+unsafe extern "C-unwind" fn agents_text(out: Printer, arguments: VaList<'_>) -> c_int {
+    // SAFETY: `agents-list` has a list, a standard and a provider
+    let (names, [standard, provider]) = unsafe { read_arguments(arguments) };
+    let named = non_empty(provider).or(standard).unwrap_or_default();
+    print_list(out, &names, &c_text(&format!("{named} agents")))
 }
 
 /// Prints the XML of `agents-list`.
-///
-/// # Safety
-/// As for [`agents_text`].
 #[entry(on_panic = libc::EINVAL)]
-unsafe extern "C-unwind" fn agents_xml(out: *mut OutputObject, mut arguments: VaList<'_>) -> c_int {
-    // SAFETY: the caller's contract
-    unsafe {
-        let items = arguments.next_arg();
-        let standard = arguments.next_arg();
-        let provider = non_empty(arguments.next_arg()).map_or(null(), CStr::as_ptr);
-        begin_parent(out, c"agents", &[("standard", standard), ("provider", provider)]);
-        add_name_elements(out, items, c"agent")
-    }
+unsafe extern "C-unwind" fn agents_xml(out: Printer, arguments: VaList<'_>) -> c_int {
+    // SAFETY: `agents-list` has a list, a standard and a provider
+    let (names, [standard, provider]) = unsafe { read_arguments(arguments) };
+    out.enter_element(c"agents", &[("standard", standard.as_deref()), ("provider", non_empty(provider).as_deref())]);
+    add_name_elements(out, &names, c"agent")
 }
 
 /// Registers this library's messages with an output object.
-///
-/// # Safety
-/// `out` is a live object.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn lrmd__register_messages(out: *mut OutputObject) {
-    // SAFETY: a live object, by the caller's contract
-    unsafe { OutputObject::register_messages(out, &MESSAGES) };
+unsafe extern "C-unwind" fn lrmd__register_messages(out: Option<Printer>) {
+    if let Some(out) = out {
+        // SAFETY: each function reads the arguments that lib/lrmd/lrmd_output.c declares for its message
+        unsafe { out.register_messages(&MESSAGES) };
+    }
 }

@@ -3,29 +3,35 @@
 
 use crate::connection::Connection;
 use crate::types::Lrmd;
-use capi_ffi::pacemaker::{IpcFlags, allocate, copy, entry, free, log, parse, results, text};
+use crate::xml::set_attribute;
+use capi_ffi::pacemaker::{Counted, IpcFlags, OwnedText, c_text, entry, log, parse, results};
+use capi_ffi::{Handle, Text};
 use core_messages::executor::{
     PROXY_PAYLOAD, PROXY_USER, ProxyMessage, ProxyOperation, ProxyRequest, RELAYED_ROLE, lacks_node,
 };
 use core_messages::{acting_user, cib::ACL_USER};
 use core_xml::Document;
-use glib_sys::{GFALSE, GHashTable, GTRUE, gboolean, gpointer};
-use std::ffi::{CStr, c_char, c_int, c_void};
-use std::ptr::null_mut;
+use glib_sys::{G_PRIORITY_LOW, GFALSE, GHashTable, gboolean};
+use std::cell::Cell;
+use std::ffi::{CStr, c_int, c_void};
+use std::ptr::{NonNull, null_mut};
+use std::rc::Rc;
 use std::sync::LazyLock;
-use sys_xml::node::{self, XmlNode};
+use std::sync::atomic::{AtomicPtr, Ordering};
+use sys_xml::live::Node;
 
 /// Milliseconds that a daemon may take to accept a request, or to reply to one. Only old remote nodes need the reply at once.
 const TIMEOUT: c_int = 5000;
 const REPLY_TIMEOUT: c_int = 10_000;
 /// The controller's names, in messages and as a program.
-const CONTROLLER: [&str; 2] = ["crmd", "pacemaker-controld"];
+const CONTROLLER: [&CStr; 2] = [c"crmd", c"pacemaker-controld"];
 /// The user of a process whose id has no name. No access rule can name it.
 const UNKNOWN_USER: &str = "#unprivileged";
+const HANDLE: &CStr = c"remote_proxy_cb";
 
-/// `crm_ipc_t` and `mainloop_io_t`, which only libcrmcommon accesses.
-type Ipc = c_void;
-type IpcSource = c_void;
+/// `crm_ipc_t *` and `mainloop_io_t *`, whose targets only libcrmcommon accesses.
+type Ipc = NonNull<c_void>;
+type IpcSource = NonNull<c_void>;
 
 /// `struct ipc_client_callbacks`, which only libcrmcommon accesses.
 #[repr(C)]
@@ -33,413 +39,352 @@ struct IpcCallbacks([u8; 0]);
 
 // libcrmcommon
 unsafe extern "C-unwind" {
-    static mut crm_system_name: *mut c_char;
-    fn crm_ipc_name(ipc: *mut Ipc) -> *const c_char;
-    fn crm_ipc_connected(ipc: *mut Ipc) -> bool;
-    fn crm_ipc_buffer_flags(ipc: *mut Ipc) -> u32;
-    fn crm_ipc_send(ipc: *mut Ipc, message: *mut XmlNode, flags: u32, timeout: i32, reply: *mut *mut XmlNode) -> c_int;
+    static mut crm_system_name: Text<'static>;
+    fn crm_ipc_name<'a>(ipc: Ipc) -> Text<'a>;
+    fn crm_ipc_connected(ipc: Ipc) -> bool;
+    fn crm_ipc_buffer_flags(ipc: Ipc) -> u32;
+    fn crm_ipc_send(ipc: Ipc, message: Node, flags: u32, timeout: i32, reply: Option<&mut Option<Node>>) -> c_int;
     fn mainloop_add_ipc_client(
-        name: *const c_char,
+        name: Text,
         priority: c_int,
         size: usize,
-        data: *mut c_void,
+        data: *const c_void,
         callbacks: *mut IpcCallbacks,
-    ) -> *mut IpcSource;
-    fn mainloop_get_ipc_client(source: *mut IpcSource) -> *mut Ipc;
-    fn mainloop_del_ipc_client(source: *mut IpcSource);
-}
-
-/// `remote_proxy_t`. Callers read its fields.
-#[repr(C)]
-#[derive(Debug)]
-pub(crate) struct Proxy {
-    node: *mut c_char,
-    session: *mut c_char,
-    /// Whether the caller itself is the daemon that the client wants. Then there is no IPC connection.
-    is_local: gboolean,
-    ipc: *mut Ipc,
-    source: *mut IpcSource,
-    last_request: u32,
-    lrmd: *mut Lrmd,
+    ) -> Option<IpcSource>;
+    fn mainloop_get_ipc_client(source: IpcSource) -> Option<Ipc>;
+    fn mainloop_del_ipc_client(source: IpcSource);
 }
 
 /// `proxy_table`: proxies by session. The caller creates the table, with `remote_proxy_free()` for its values.
 #[unsafe(no_mangle)]
-pub(crate) static mut proxy_table: *mut GHashTable = null_mut();
+static proxy_table: AtomicPtr<GHashTable> = AtomicPtr::new(null_mut());
 
-/// Sends a proxy message to the remote executor without waiting for a reply. Ignores a failure.
+/// Returns the caller's table, if it has created one.
+fn table() -> Option<NonNull<GHashTable>> {
+    NonNull::new(proxy_table.load(Ordering::Relaxed))
+}
+
+/// `remote_proxy_t`. Callers read its fields.
 ///
-/// # Safety
-/// `lrmd` is null or of this library.
-unsafe fn send_to_remote(lrmd: *mut Lrmd, message: ProxyMessage<'_>) {
-    // SAFETY: null or of this library, by the caller's contract
-    if let Some(connection) = unsafe { Connection::of(lrmd) } {
-        // a lost connection is reported with an event
-        let _ignored = connection.relay(message.document());
+/// `ipc`, `source` and `lrmd` lead to living objects until `remote_proxy_disconnected()` clears them.
+#[repr(C)]
+#[derive(Debug)]
+pub(crate) struct Proxy {
+    node: OwnedText,
+    session: OwnedText,
+    /// Whether the caller itself is the daemon that the client wants. Then there is no IPC connection.
+    is_local: gboolean,
+    ipc: Cell<Option<Ipc>>,
+    source: Cell<Option<IpcSource>>,
+    last_request: Cell<u32>,
+    lrmd: Cell<*mut Lrmd>,
+}
+
+impl Proxy {
+    /// Returns the proxy of a session in `proxy_table`.
+    fn find(session: &str) -> Option<Rc<Proxy>> {
+        // SAFETY: g_hash_table_lookup(): the caller's table, whose keys are strings
+        let found = unsafe { glib_sys::g_hash_table_lookup(table()?.as_ptr(), c_text(session).as_ptr().cast()) };
+        // SAFETY: null, or the share that `remote_proxy_new()` has given to the table
+        unsafe { Counted::from_ptr(found.cast()) }.map(Counted::share)
+    }
+
+    /// Returns the connection to the remote executor, until the proxy is disconnected.
+    fn remote(&self) -> Option<Rc<Connection>> {
+        // SAFETY: null or living, by the type's invariant
+        unsafe { Handle::from_ptr(self.lrmd.get()) }.state()
+    }
+
+    /// Returns whether the proxy has an open connection to a daemon.
+    fn is_connected(&self) -> bool {
+        // SAFETY: a living connection, by the type's invariant
+        self.is_local == GFALSE && self.ipc.get().is_some_and(|ipc| unsafe { crm_ipc_connected(ipc) })
+    }
+
+    /// Returns the daemon's name for the log.
+    fn daemon_name(&self) -> String {
+        // SAFETY: a living connection, by the type's invariant; its name is copied at once
+        self.ipc.get().and_then(|ipc| unsafe { crm_ipc_name(ipc) }.owned()).unwrap_or_default()
+    }
+
+    /// Returns whether the daemon's last message is the reply to a relayed request.
+    fn has_received_reply(&self) -> bool {
+        // SAFETY: a living connection, by the type's invariant
+        let flags = self.ipc.get().map_or(0, |ipc| unsafe { crm_ipc_buffer_flags(ipc) });
+        flags & IpcFlags::PROXIED_RELAY_RESPONSE.bits() != 0
+    }
+
+    /// Closes the connection to the daemon, if there is one. Its callback then calls `remote_proxy_disconnected()`.
+    fn disconnect(&self) {
+        if let Some(source) = self.source.get() {
+            // SAFETY: a living source, by the type's invariant
+            unsafe { mainloop_del_ipc_client(source) };
+        }
+    }
+
+    /// Sends a daemon's event to the client.
+    fn send_event(&self, payload: &Document) {
+        send_to_remote(self.remote(), ProxyMessage::Event { session: self.session.decoded().as_deref(), payload });
+    }
+
+    /// Sends `payload` to the client as the reply to its request `id`.
+    fn send_response(&self, payload: &Document, id: c_int) {
+        let session = self.session.decoded();
+        send_to_remote(self.remote(), ProxyMessage::Response { session: session.as_deref(), id, payload });
+    }
+
+    /// Reports a failed request to the client, so that it does not wait for a reply.
+    fn send_nack(&self, id: c_int, code: c_int) {
+        let mut nack = Document::new("nack");
+        let root = nack.root();
+        nack.set_attribute(root, "function", "remote_proxy_cb");
+        nack.set_attribute(root, "line", &line!().to_string());
+        nack.set_attribute(root, "rc", &code.to_string());
+        self.send_response(&nack, id);
+    }
+
+    /// Passes a client's request on to the daemon. With `crm_ipc_proxied`, does not wait: records `id` for the reply, or
+    /// sends a nack if sending fails. Otherwise waits for the reply and relays it.
+    fn relay_request(&self, request: Node, id: c_int, flags: u32) {
+        let Some(ipc) = self.ipc.get() else { return };
+        let is_proxied = flags & IpcFlags::PROXIED.bits() != 0;
+
+        let mut reply = None;
+        let (timeout, place) = if is_proxied {
+            self.set_default_node(request);
+            (TIMEOUT, None)
+        } else {
+            (REPLY_TIMEOUT, Some(&mut reply))
+        };
+        // SAFETY: a living connection, by the type's invariant
+        let code = unsafe { crm_ipc_send(ipc, request, flags, timeout, place) };
+
+        if code < 0 {
+            let node = self.node.decoded().unwrap_or_default();
+            let daemon = self.daemon_name();
+            let reason = results::describe(code);
+            log!(Error, HANDLE, "Could not relay request {id} from {node} to {daemon}: {reason} ({code})");
+        }
+        if is_proxied && code < 0 {
+            self.send_nack(id, code);
+        } else if is_proxied {
+            self.last_request.set(id.cast_unsigned());
+        }
+
+        let Some(reply) = reply else { return };
+        if let Some(payload) = reply.read() {
+            self.send_response(&payload, id);
+        }
+        // SAFETY: crm_ipc_send() leaves the reply to its caller, and this is the only handle
+        unsafe { reply.free() };
+    }
+
+    /// Adds the client's node name to an attribute update that names no node.
+    fn set_default_node(&self, request: Node) {
+        let (Some(read), Some(node)) = (request.read_attributes(), self.node.decoded()) else { return };
+        let [kind, task, host] = ["t", "task", "attr_host"].map(|name| read.attribute(read.root(), name));
+        if lacks_node(kind, task, host) {
+            set_attribute(request, "attr_host", &node);
+        }
+    }
+}
+
+/// Sends a proxy message to the remote executor without waiting for a reply. Ignores a failure, because an event reports a lost
+/// connection.
+fn send_to_remote(remote: Option<Rc<Connection>>, message: ProxyMessage<'_>) {
+    if let Some(remote) = remote {
+        let _ignored = remote.relay(message.document());
     }
 }
 
 /// Notifies the remote executor that a client's session has ended or could not be opened.
-///
-/// # Safety
-/// `lrmd` is null or of this library; `session` is null or a string.
-unsafe fn send_destroy(lrmd: *mut Lrmd, session: *const c_char) {
-    // SAFETY: the caller's contract, passed on
-    unsafe { send_to_remote(lrmd, ProxyMessage::Destroy { session: text(session).as_deref() }) };
+fn send_destroy(remote: Option<Rc<Connection>>, session: Option<&str>) {
+    send_to_remote(remote, ProxyMessage::Destroy { session });
 }
 
-/// Closes a proxy's connection to its daemon, whose destroy callback may free the proxy. Does nothing for null or
-/// without a connection.
-///
-/// # Safety
-/// `proxy` is null or live.
-unsafe fn disconnect(proxy: *mut Proxy) {
-    // SAFETY: null or live, by the caller's contract; the source calls `remote_proxy_disconnected()`
-    unsafe {
-        if let Some(source) = proxy.as_ref().map(|proxy| proxy.source).filter(|source| !source.is_null()) {
-            mainloop_del_ipc_client(source);
-        }
-    }
-}
-
-/// Returns whether a program's or IPC channel's name stands for the controller. Returns false for null.
-///
-/// # Safety
-/// `name` is null or a string.
-unsafe fn is_controller(name: *const c_char) -> bool {
-    // SAFETY: null or a string, by the caller's contract
-    unsafe { text(name) }.is_some_and(|name| CONTROLLER.contains(&name.as_str()))
+/// Returns whether a program's or IPC channel's name stands for the controller.
+fn is_controller(name: Text) -> bool {
+    name.get().is_some_and(|name| CONTROLLER.contains(&name))
 }
 
 /// Makes a remote node the user whose access rules apply to a request.
-///
-/// # Safety
-/// `request` is a node.
-unsafe fn set_user(request: *mut XmlNode, remote_node: &str) {
+fn set_user(request: Node, remote_node: &str) {
     static OWN: LazyLock<Option<String>> = LazyLock::new(|| sys_os::user_name(sys_os::effective_user()).ok().flatten());
-    // SAFETY: a node, by the caller's contract
-    unsafe {
-        let requested = node::attribute(request, ACL_USER).or_else(|| node::attribute(request, PROXY_USER));
-        let user = acting_user(OWN.as_deref().unwrap_or(UNKNOWN_USER), remote_node, requested.as_deref()).to_owned();
-        for name in [ACL_USER, PROXY_USER] {
-            node::set_attribute(request, name, Some(&user));
-        }
+    const NAMES: [&str; 2] = [ACL_USER, PROXY_USER];
+
+    let read = request.read_attributes();
+    let requested = read.as_ref().and_then(|read| NAMES.iter().find_map(|name| read.attribute(read.root(), name)));
+    let user = acting_user(OWN.as_deref().unwrap_or(UNKNOWN_USER), remote_node, requested);
+    for name in NAMES {
+        set_attribute(request, name, user);
     }
 }
 
-/// Returns the daemon's name for the log.
-///
-/// # Safety
-/// `proxy` has a connection.
-unsafe fn daemon_name(proxy: &Proxy) -> String {
-    // SAFETY: crm_ipc_name(): a connection; null or a string
-    unsafe { text(crm_ipc_name(proxy.ipc)) }.unwrap_or_default()
-}
-
-/// Passes a client's request on to the daemon. With `crm_ipc_proxied`, does not wait: records `id` for the reply, or
-/// sends a nack if sending fails. Otherwise waits for the reply and relays it.
-///
-/// # Safety
-/// `proxy` is live and has a connection. `request` is a node, which is changed.
-unsafe fn relay_request(proxy: *mut Proxy, request: *mut XmlNode, id: c_int, flags: u32) {
-    const FUNCTION: &CStr = c"remote_proxy_cb";
-    let proxied = flags & IpcFlags::PROXIED.bits() != 0;
-    // SAFETY: live, by the caller's contract; nothing else changes it meanwhile
-    unsafe {
-        let mut reply = null_mut();
-        let code = if proxied {
-            set_default_node(&*proxy, request);
-            crm_ipc_send((*proxy).ipc, request, flags, TIMEOUT, null_mut())
-        } else {
-            crm_ipc_send((*proxy).ipc, request, flags, REPLY_TIMEOUT, &raw mut reply)
-        };
-        if code < 0 {
-            let (daemon, node) = (daemon_name(&*proxy), text((*proxy).node).unwrap_or_default());
-            let reason = results::describe(code);
-            log!(Error, FUNCTION, "Could not relay request {id} from {node} to {daemon}: {reason} ({code})");
-        }
-        match (proxied, code < 0) {
-            (true, true) => send_nack(&*proxy, id, code),
-            (true, false) => (*proxy).last_request = id.cast_unsigned(),
-            _ => {}
-        }
-        if let Some(payload) = node::read(reply) {
-            send_response(&*proxy, &payload, id);
-        }
-        node::free(reply);
-    }
-}
-
-/// Adds the client's node name to an attribute update that names no node.
-///
-/// # Safety
-/// `request` is a node.
-unsafe fn set_default_node(proxy: &Proxy, request: *mut XmlNode) {
-    // SAFETY: a node, by the caller's contract
-    unsafe {
-        let [kind, task, host] = ["t", "task", "attr_host"].map(|name| node::attribute(request, name));
-        if lacks_node(kind.as_deref(), task.as_deref(), host.as_deref()) {
-            node::set_attribute(request, "attr_host", text(proxy.node).as_deref());
-        }
-    }
-}
-
-/// Reports a failed request to its client, so that the client does not wait for a reply.
-///
-/// # Safety
-/// `proxy` is live.
-unsafe fn send_nack(proxy: &Proxy, id: c_int, code: c_int) {
-    let mut nack = Document::new("nack");
-    let root = nack.root();
-    nack.set_attribute(root, "function", "remote_proxy_cb");
-    nack.set_attribute(root, "line", &line!().to_string());
-    nack.set_attribute(root, "rc", &code.to_string());
-    // SAFETY: the caller's contract, passed on
-    unsafe { send_response(proxy, &nack, id) };
-}
-
-/// Sends `payload` to the proxy's client as the reply to its request `id`.
-///
-/// # Safety
-/// `proxy` is live.
-unsafe fn send_response(proxy: &Proxy, payload: &Document, id: c_int) {
-    // SAFETY: a string; null or of this library
-    unsafe {
-        send_to_remote(proxy.lrmd, ProxyMessage::Response { session: text(proxy.session).as_deref(), id, payload });
-    }
-}
-
-/// Relays a client's request to its daemon, with the remote node as the ACL user. Ends the session if `proxy` is null,
-/// and closes the proxy if its connection is lost.
-///
-/// # Safety
-/// `proxy` is null or live. `relayed` is a node. `node_name` is a string.
-unsafe fn handle_request(
-    lrmd: *mut Lrmd,
-    proxy: *mut Proxy,
-    node_name: *const c_char,
-    relayed: *mut XmlNode,
-    (session, id, flags): (*const c_char, c_int, u32),
-) {
-    // SAFETY: the caller's contract
-    unsafe {
-        let field = node::child(relayed, Some(PROXY_PAYLOAD));
-        let Some(request) = field.and_then(|field| node::child(field.as_ptr(), None)) else {
-            log!(Error, c"remote_proxy_cb", "Relayed request is empty");
-            return;
-        };
-        let Some(own) = proxy.as_mut() else { return send_destroy(lrmd, session) };
-        if own.is_local != GFALSE || own.ipc.is_null() || !crm_ipc_connected(own.ipc) {
-            return disconnect(proxy);
-        }
-        own.last_request = 0;
-        let request = request.as_ptr();
-        node::set_attribute(request, RELAYED_ROLE.0, Some(RELAYED_ROLE.1));
-        set_user(request, text(node_name).as_deref().unwrap_or(UNKNOWN_USER));
-        relay_request(proxy, request, id, flags);
-    }
-}
-
-/// Returns the proxy of a session in `proxy_table`, or null if there is no such session or no table.
-///
-/// # Safety
-/// `session` is null or a string.
-unsafe fn find_proxy(session: *const c_char) -> *mut Proxy {
-    // SAFETY: null, or the caller's table of proxies by session
-    unsafe {
-        let table = proxy_table;
-        if table.is_null() || session.is_null() {
-            return null_mut();
-        }
-        glib_sys::g_hash_table_lookup(table, session.cast()).cast()
-    }
+/// Returns the client's request inside a message of the remote executor.
+fn payload_of(relayed: Node) -> Option<Node> {
+    let name = c_text(PROXY_PAYLOAD);
+    relayed.elements().find(|field| field.is_named(&name))?.elements().next()
 }
 
 /// Allows a remote node to shut down.
-///
-/// # Safety
-/// `lrmd` is null or of this library.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn remote_proxy_ack_shutdown(lrmd: *mut Lrmd) {
-    // SAFETY: the caller's contract, passed on
-    unsafe { send_to_remote(lrmd, ProxyMessage::ShutdownAccepted) };
+unsafe extern "C-unwind" fn remote_proxy_ack_shutdown(lrmd: Handle<Lrmd>) {
+    send_to_remote(lrmd.state(), ProxyMessage::ShutdownAccepted);
 }
 
 /// Reports to a remote node that its shutdown request will not be handled.
-///
-/// # Safety
-/// `lrmd` is null or of this library.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn remote_proxy_nack_shutdown(lrmd: *mut Lrmd) {
-    // SAFETY: the caller's contract, passed on
-    unsafe { send_to_remote(lrmd, ProxyMessage::ShutdownRefused) };
+unsafe extern "C-unwind" fn remote_proxy_nack_shutdown(lrmd: Handle<Lrmd>) {
+    send_to_remote(lrmd.state(), ProxyMessage::ShutdownRefused);
 }
 
 /// Sends a daemon's event to its client.
-///
-/// # Safety
-/// `proxy` is null or live. `event` is null or a node.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn remote_proxy_relay_event(proxy: *mut Proxy, event: *mut XmlNode) {
-    // SAFETY: null or live, null or a node, by the caller's contract
-    unsafe {
-        let (Some(proxy), Some(payload)) = (proxy.as_ref(), node::read(event)) else { return };
-        send_to_remote(proxy.lrmd, ProxyMessage::Event { session: text(proxy.session).as_deref(), payload: &payload });
+unsafe extern "C-unwind" fn remote_proxy_relay_event(proxy: Option<Counted<Proxy>>, event: Option<Node>) {
+    if let (Some(proxy), Some(payload)) = (proxy, event.and_then(Node::read)) {
+        proxy.share().send_event(&payload);
     }
 }
 
 /// Sends a daemon's reply to its client.
-///
-/// # Safety
-/// As `remote_proxy_relay_event()`.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn remote_proxy_relay_response(proxy: *mut Proxy, reply: *mut XmlNode, id: c_int) {
-    // SAFETY: null or live, null or a node, by the caller's contract
-    unsafe {
-        let (Some(proxy), Some(payload)) = (proxy.as_ref(), node::read(reply)) else { return };
-        send_response(proxy, &payload, id);
+unsafe extern "C-unwind" fn remote_proxy_relay_response(proxy: Option<Counted<Proxy>>, reply: Option<Node>, id: c_int) {
+    if let (Some(proxy), Some(payload)) = (proxy, reply.and_then(Node::read)) {
+        proxy.share().send_response(&payload, id);
     }
 }
 
 /// Frees a proxy that was removed from the table.
-///
-/// # Safety
-/// `proxy` is null or made by `remote_proxy_new()`. It is not used any more.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn remote_proxy_free(proxy: gpointer) {
-    // SAFETY: null or a proxy, by the caller's contract
-    unsafe {
-        if let Some(own) = proxy.cast::<Proxy>().as_ref() {
-            free(own.node);
-            free(own.session);
-            libc::free(proxy);
-        }
-    }
+unsafe extern "C-unwind" fn remote_proxy_free(proxy: Option<Counted<Proxy>>) {
+    // SAFETY: this is the table's destructor for values, which gets each of them once
+    drop(proxy.map(|proxy| unsafe { proxy.take() }));
 }
 
 /// Passes a daemon's message on to its client.
-///
-/// # Safety
-/// `buffer` is a string. `proxy` is live.
 #[entry(on_panic = 1)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn remote_proxy_dispatch(buffer: *const c_char, _length: isize, proxy: gpointer) -> c_int {
-    // SAFETY: the caller's contract
-    unsafe {
-        let Some(payload) = text(buffer).and_then(|text| parse(&text)) else {
-            log!(Warning, c"remote_proxy_dispatch", "Received a NULL msg from IPC service.");
-            return 1;
-        };
-        let Some(proxy) = proxy.cast::<Proxy>().as_mut() else { return 1 };
-        let flags = crm_ipc_buffer_flags(proxy.ipc);
-        if flags & IpcFlags::PROXIED_RELAY_RESPONSE.bits() != 0 {
-            let id = std::mem::take(&mut proxy.last_request);
-            send_response(proxy, &payload, id.cast_signed());
-        } else {
-            send_to_remote(
-                proxy.lrmd,
-                ProxyMessage::Event { session: text(proxy.session).as_deref(), payload: &payload },
-            );
-        }
+unsafe extern "C-unwind" fn remote_proxy_dispatch(
+    buffer: Text,
+    _length: isize,
+    proxy: Option<Counted<Proxy>>,
+) -> c_int {
+    let Some(payload) = buffer.decoded().and_then(|text| parse(&text)) else {
+        log!(Warning, c"remote_proxy_dispatch", "Received a NULL msg from IPC service.");
+        return 1;
+    };
+    let Some(proxy) = proxy.map(Counted::share) else { return 1 };
+
+    if proxy.has_received_reply() {
+        proxy.send_response(&payload, proxy.last_request.take().cast_signed());
+    } else {
+        proxy.send_event(&payload);
     }
     1
 }
 
-/// Handles the end of a daemon's connection: reports it to the client, and removes the proxy from the table.
-///
-/// # Safety
-/// `proxy` is null or live. Its table frees it.
+/// Handles the end of a daemon's connection: reports it to the client, and removes the proxy from the table, which frees it.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn remote_proxy_disconnected(proxy: gpointer) {
-    // SAFETY: null or live, by the caller's contract
-    unsafe {
-        let Some(proxy) = proxy.cast::<Proxy>().as_mut() else { return };
-        proxy.source = null_mut();
-        proxy.ipc = null_mut();
-        let lrmd = std::mem::replace(&mut proxy.lrmd, null_mut());
-        if !lrmd.is_null() {
-            send_destroy(lrmd, proxy.session);
-        }
-        let (table, session) = (proxy_table, proxy.session);
-        if !table.is_null() {
-            glib_sys::g_hash_table_remove(table, session.cast());
-        }
+unsafe extern "C-unwind" fn remote_proxy_disconnected(proxy: Option<Counted<Proxy>>) {
+    let Some(proxy) = proxy.map(Counted::share) else { return };
+    let remote = proxy.remote();
+
+    proxy.source.set(None);
+    proxy.ipc.set(None);
+    proxy.lrmd.set(null_mut());
+    send_destroy(remote, proxy.session.decoded().as_deref());
+
+    if let (Some(table), Some(session)) = (table(), proxy.session.get()) {
+        // SAFETY: g_hash_table_remove(): the caller's table, whose keys are strings
+        unsafe { glib_sys::g_hash_table_remove(table.as_ptr(), session.as_ptr().cast()) };
     }
 }
 
 /// Connects a remote node's client to a daemon.
 ///
 /// # Safety
-/// `lrmd` is of this library. `callbacks` points to the connection's callbacks. The texts are null or strings.
+/// `callbacks` are for a proxy as their data, and `destroy` calls `remote_proxy_disconnected()`. The caller disconnects or frees
+/// the proxy before it deletes `lrmd`.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn remote_proxy_new(
-    lrmd: *mut Lrmd,
+    lrmd: Handle<Lrmd>,
     callbacks: *mut IpcCallbacks,
-    node_name: *const c_char,
-    session: *const c_char,
-    channel: *const c_char,
+    node_name: Text,
+    session: Text,
+    channel: Text,
 ) -> *mut Proxy {
-    const LOW: c_int = glib_sys::G_PRIORITY_LOW;
-    // SAFETY: the caller's contract
-    unsafe {
-        if channel.is_null() {
-            log!(Error, c"remote_proxy_new", "No channel specified to proxy");
-            send_destroy(lrmd, session);
-            return null_mut();
-        }
-        let place = allocate::<Proxy>();
-        let Some(proxy) = place.as_mut() else { return null_mut() };
-        proxy.node = copy(node_name);
-        proxy.session = copy(session);
-        proxy.lrmd = lrmd;
-        if is_controller(crm_system_name) && is_controller(channel) {
-            proxy.is_local = GTRUE;
-        } else {
-            proxy.source = mainloop_add_ipc_client(channel, LOW, 0, place.cast(), callbacks);
-            proxy.ipc = mainloop_get_ipc_client(proxy.source);
-            if proxy.source.is_null() {
-                remote_proxy_free(place.cast());
-                send_destroy(lrmd, session);
-                return null_mut();
-            }
-        }
-        let table = proxy_table;
-        if !table.is_null() {
-            glib_sys::g_hash_table_insert(table, proxy.session.cast(), place.cast());
-        }
-        place
+    let remote = lrmd.state();
+    if channel.get().is_none() {
+        log!(Error, c"remote_proxy_new", "No channel specified to proxy");
+        send_destroy(remote, session.decoded().as_deref());
+        return null_mut();
     }
+
+    // SAFETY: libcrmcommon's variable, which the program sets at its start
+    let is_local = is_controller(unsafe { crm_system_name }) && is_controller(channel);
+    let proxy = Rc::new(Proxy {
+        node: node_name.into(),
+        session: session.into(),
+        is_local: is_local.into(),
+        ipc: Cell::default(),
+        source: Cell::default(),
+        last_request: Cell::default(),
+        lrmd: Cell::new(remote.as_ref().map_or(null_mut(), |remote| remote.handle.as_ptr())),
+    });
+
+    if !is_local {
+        // SAFETY: the callbacks take a proxy, as this function requires; only the main loop calls them
+        let source =
+            unsafe { mainloop_add_ipc_client(channel, G_PRIORITY_LOW, 0, Rc::as_ptr(&proxy).cast(), callbacks) };
+        let Some(source) = source else {
+            send_destroy(remote, session.decoded().as_deref());
+            return null_mut();
+        };
+        proxy.source.set(Some(source));
+        // SAFETY: the new source
+        proxy.ipc.set(unsafe { mainloop_get_ipc_client(source) });
+    }
+
+    let key = proxy.session.as_text().as_ptr().cast_mut();
+    let proxy = Rc::into_raw(proxy).cast_mut();
+    if let Some(table) = table() {
+        // SAFETY: g_hash_table_insert(): the caller's table, which gets the share; the key lives as long as the proxy
+        unsafe { glib_sys::g_hash_table_insert(table.as_ptr(), key.cast(), proxy.cast()) };
+    }
+    proxy
 }
 
-/// Handles a message of a remote node's client.
-///
-/// # Safety
-/// `lrmd` is of this library. `node_name` is a string. `relayed` is a node, which is changed.
+/// Handles a message of a remote node's client. Relays a request to its daemon, with the remote node as the ACL user.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn remote_proxy_cb(lrmd: *mut Lrmd, node_name: *const c_char, relayed: *mut XmlNode) {
-    // SAFETY: the caller's contract
-    unsafe {
-        let Some(message) = node::attributes_of(relayed) else { return };
-        let Some(ProxyRequest { operation, session, id, flags }) = ProxyRequest::of(&message) else { return };
-        let session = capi_ffi::pacemaker::c_text(session);
-        let proxy = find_proxy(session.as_ptr());
-        match operation {
-            ProxyOperation::Destroy => disconnect(proxy),
-            ProxyOperation::Request => {
-                handle_request(lrmd, proxy, node_name, relayed, (session.as_ptr(), id, flags));
+unsafe extern "C-unwind" fn remote_proxy_cb(lrmd: Handle<Lrmd>, node_name: Text, relayed: Option<Node>) {
+    let Some(message) = relayed.and_then(Node::read_attributes) else { return };
+    let Some(ProxyRequest { operation, session, id, flags }) = ProxyRequest::of(&message) else { return };
+    let proxy = Proxy::find(session);
+
+    match operation {
+        ProxyOperation::Destroy => proxy.iter().for_each(|proxy| proxy.disconnect()),
+        ProxyOperation::Request => match (relayed.and_then(payload_of), proxy) {
+            (None, _) => log!(Error, HANDLE, "Relayed request is empty"),
+            (_, None) => send_destroy(lrmd.state(), Some(session)),
+            (_, Some(proxy)) if !proxy.is_connected() => proxy.disconnect(),
+            (Some(request), Some(proxy)) => {
+                proxy.last_request.set(0);
+                set_attribute(request, RELAYED_ROLE.0, RELAYED_ROLE.1);
+                set_user(request, node_name.decoded().as_deref().unwrap_or(UNKNOWN_USER));
+                proxy.relay_request(request, id, flags);
             }
-            // the caller handles these itself
-            ProxyOperation::Open(_) => log!(Error, c"remote_proxy_cb", "Unknown proxy operation: new"),
-            ProxyOperation::Shutdown => log!(Error, c"remote_proxy_cb", "Unknown proxy operation: shutdown_req"),
-            ProxyOperation::Other(name) => log!(Error, c"remote_proxy_cb", "Unknown proxy operation: {name}"),
-        }
+        },
+        // the caller handles these itself
+        ProxyOperation::Open(_) => log!(Error, HANDLE, "Unknown proxy operation: new"),
+        ProxyOperation::Shutdown => log!(Error, HANDLE, "Unknown proxy operation: shutdown_req"),
+        ProxyOperation::Other(name) => log!(Error, HANDLE, "Unknown proxy operation: {name}"),
     }
 }

@@ -1,8 +1,12 @@
 //! The structures of `crm/lrmd.h`.
 
-use capi_ffi::pacemaker::KeyValue;
-use glib_sys::{GHashTable, GList};
-use std::ffi::{c_char, c_int, c_uint, c_void};
+use crate::connection::Connection;
+use crate::events::EventCallback;
+use capi_ffi::pacemaker::{Chain, KeyValue, Link, OwnedTable, OwnedText};
+use capi_ffi::{Handle, InOut, Object, Out, Text};
+use glib_sys::GList;
+use std::ffi::{CStr, c_int, c_uint, c_void};
+use std::rc::Rc;
 use sys_xml::node::XmlNode;
 
 /// `enum lrmd_callback_event`.
@@ -22,27 +26,42 @@ pub(crate) type EventTime = c_uint;
 #[cfg(pacemaker_3)]
 pub(crate) type EventTime = libc::time_t;
 
-/// A callback for events.
-pub(crate) type EventCallback = unsafe extern "C-unwind" fn(*mut Event);
 /// A callback for messages of a remote node's clients. The second parameter is the caller's data.
 pub(crate) type ProxyCallback = unsafe extern "C-unwind" fn(*mut Lrmd, *mut c_void, *mut XmlNode);
 
 /// `lrmd_list_t`.
 #[repr(C)]
 #[derive(Debug)]
-pub(crate) struct List {
-    pub(crate) value: *mut c_char,
-    pub(crate) next: *mut List,
+pub(crate) struct Name {
+    pub(crate) value: OwnedText,
+    next: Chain<Name>,
 }
 
-/// `lrmd_event_data_t`. If a caller frees the event, its strings are allocated with malloc(3).
+impl Name {
+    /// Creates an element with a copy of a name.
+    pub(crate) fn new(name: &CStr) -> Name {
+        Name { value: name.into(), next: Chain::default() }
+    }
+}
+
+impl Link for Name {
+    fn rest(&self) -> &Chain<Name> {
+        &self.next
+    }
+
+    fn rest_mut(&mut self) -> &mut Chain<Name> {
+        &mut self.next
+    }
+}
+
+/// `lrmd_event_data_t`.
 #[repr(C)]
-#[derive(Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Event {
     pub(crate) kind: u32,
-    pub(crate) resource: *mut c_char,
-    pub(crate) action: *mut c_char,
-    pub(crate) user_data: *mut c_char,
+    pub(crate) resource: OwnedText,
+    pub(crate) action: OwnedText,
+    pub(crate) user_data: OwnedText,
     pub(crate) call_id: c_int,
     /// Milliseconds.
     pub(crate) timeout: c_int,
@@ -53,7 +72,7 @@ pub(crate) struct Event {
     pub(crate) deleted: c_int,
     pub(crate) code: c_int,
     pub(crate) status: c_int,
-    pub(crate) output: *mut c_char,
+    pub(crate) output: OwnedText,
     pub(crate) run: EventTime,
     pub(crate) changed: EventTime,
     /// Milliseconds.
@@ -61,88 +80,62 @@ pub(crate) struct Event {
     /// Milliseconds.
     pub(crate) queue: c_uint,
     pub(crate) connection_code: c_int,
-    pub(crate) parameters: *mut GHashTable,
-    pub(crate) remote_name: *mut c_char,
-    pub(crate) exit_reason: *mut c_char,
+    pub(crate) parameters: OwnedTable,
+    pub(crate) remote_name: OwnedText,
+    pub(crate) exit_reason: OwnedText,
 }
 
 /// `lrmd_rsc_info_t`.
 #[repr(C)]
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct ResourceInfo {
-    pub(crate) id: *mut c_char,
-    pub(crate) kind: *mut c_char,
-    pub(crate) standard: *mut c_char,
-    pub(crate) provider: *mut c_char,
+    pub(crate) id: OwnedText,
+    pub(crate) kind: OwnedText,
+    pub(crate) standard: OwnedText,
+    pub(crate) provider: OwnedText,
 }
 
 /// `lrmd_op_info_t`.
 #[repr(C)]
 #[derive(Debug)]
 pub(crate) struct OperationInfo {
-    pub(crate) resource: *mut c_char,
-    pub(crate) action: *mut c_char,
-    pub(crate) interval: *mut c_char,
-    pub(crate) timeout: *mut c_char,
+    pub(crate) resource: OwnedText,
+    pub(crate) action: OwnedText,
+    pub(crate) interval: OwnedText,
+    pub(crate) timeout: OwnedText,
 }
 
-type Plain = Option<unsafe extern "C-unwind" fn(*mut Lrmd) -> c_int>;
-type Metadata = unsafe extern "C-unwind" fn(
-    *mut Lrmd,
-    *const c_char,
-    *const c_char,
-    *const c_char,
-    *mut *mut c_char,
-    c_uint,
-) -> c_int;
-type MetadataWith = unsafe extern "C-unwind" fn(
-    *mut Lrmd,
-    *const c_char,
-    *const c_char,
-    *const c_char,
-    *mut *mut c_char,
-    c_uint,
-    *mut KeyValue,
-) -> c_int;
-type Exec = unsafe extern "C-unwind" fn(
-    *mut Lrmd,
-    *const c_char,
-    *const c_char,
-    *const c_char,
-    c_uint,
-    c_int,
-    c_int,
-    c_uint,
-    *mut KeyValue,
-) -> c_int;
-type Register =
-    unsafe extern "C-unwind" fn(*mut Lrmd, *const c_char, *const c_char, *const c_char, *const c_char, c_uint) -> c_int;
+type Api = Handle<Lrmd>;
+type Plain = unsafe extern "C-unwind" fn(Api) -> c_int;
+type Exec = unsafe extern "C-unwind" fn(Api, Text, Text, Text, c_uint, c_int, c_int, c_uint, Chain<KeyValue>) -> c_int;
+type ExecAlert = unsafe extern "C-unwind" fn(Api, Text, Text, c_int, Chain<KeyValue>) -> c_int;
+type Metadata = unsafe extern "C-unwind" fn(Api, Text, Text, Text, Out<OwnedText>, c_uint) -> c_int;
+type MetadataWith =
+    unsafe extern "C-unwind" fn(Api, Text, Text, Text, Out<OwnedText>, c_uint, Chain<KeyValue>) -> c_int;
+type Recurring = unsafe extern "C-unwind" fn(Api, Text, c_int, c_uint, Out<*mut GList>) -> c_int;
+type ListAgents = unsafe extern "C-unwind" fn(Api, InOut<Chain<Name>>, Text, Text) -> c_int;
 
-/// `lrmd_api_operations_t`.
+/// `lrmd_api_operations_t`. Callers may replace its functions.
 #[repr(C)]
 #[derive(Debug)]
 pub(crate) struct Operations {
-    pub(crate) connect: Option<unsafe extern "C-unwind" fn(*mut Lrmd, *const c_char, *mut c_int) -> c_int>,
-    pub(crate) connect_async: Option<unsafe extern "C-unwind" fn(*mut Lrmd, *const c_char, c_int) -> c_int>,
-    pub(crate) is_connected: Plain,
-    pub(crate) poke_connection: Plain,
-    pub(crate) disconnect: Plain,
-    pub(crate) register_rsc: Option<Register>,
-    pub(crate) get_rsc_info: Option<unsafe extern "C-unwind" fn(*mut Lrmd, *const c_char, c_uint) -> *mut ResourceInfo>,
-    pub(crate) get_recurring_ops:
-        Option<unsafe extern "C-unwind" fn(*mut Lrmd, *const c_char, c_int, c_uint, *mut *mut GList) -> c_int>,
-    pub(crate) unregister_rsc: Option<unsafe extern "C-unwind" fn(*mut Lrmd, *const c_char, c_uint) -> c_int>,
-    pub(crate) set_callback: Option<unsafe extern "C-unwind" fn(*mut Lrmd, Option<EventCallback>)>,
+    pub(crate) connect: Option<unsafe extern "C-unwind" fn(Api, Text, Out<c_int>) -> c_int>,
+    pub(crate) connect_async: Option<unsafe extern "C-unwind" fn(Api, Text, c_int) -> c_int>,
+    pub(crate) is_connected: Option<Plain>,
+    pub(crate) poke_connection: Option<Plain>,
+    pub(crate) disconnect: Option<Plain>,
+    pub(crate) register_rsc: Option<unsafe extern "C-unwind" fn(Api, Text, Text, Text, Text, c_uint) -> c_int>,
+    pub(crate) get_rsc_info: Option<unsafe extern "C-unwind" fn(Api, Text, c_uint) -> *mut ResourceInfo>,
+    pub(crate) get_recurring_ops: Option<Recurring>,
+    pub(crate) unregister_rsc: Option<unsafe extern "C-unwind" fn(Api, Text, c_uint) -> c_int>,
+    pub(crate) set_callback: Option<unsafe extern "C-unwind" fn(Api, Option<EventCallback>)>,
     pub(crate) exec: Option<Exec>,
-    pub(crate) cancel: Option<unsafe extern "C-unwind" fn(*mut Lrmd, *const c_char, *const c_char, c_uint) -> c_int>,
+    pub(crate) cancel: Option<unsafe extern "C-unwind" fn(Api, Text, Text, c_uint) -> c_int>,
     pub(crate) get_metadata: Option<Metadata>,
-    pub(crate) list_agents:
-        Option<unsafe extern "C-unwind" fn(*mut Lrmd, *mut *mut List, *const c_char, *const c_char) -> c_int>,
-    pub(crate) list_ocf_providers:
-        Option<unsafe extern "C-unwind" fn(*mut Lrmd, *const c_char, *mut *mut List) -> c_int>,
-    pub(crate) list_standards: Option<unsafe extern "C-unwind" fn(*mut Lrmd, *mut *mut List) -> c_int>,
-    pub(crate) exec_alert:
-        Option<unsafe extern "C-unwind" fn(*mut Lrmd, *const c_char, *const c_char, c_int, *mut KeyValue) -> c_int>,
+    pub(crate) list_agents: Option<ListAgents>,
+    pub(crate) list_ocf_providers: Option<unsafe extern "C-unwind" fn(Api, Text, InOut<Chain<Name>>) -> c_int>,
+    pub(crate) list_standards: Option<unsafe extern "C-unwind" fn(Api, InOut<Chain<Name>>) -> c_int>,
+    pub(crate) exec_alert: Option<ExecAlert>,
     pub(crate) get_metadata_params: Option<MetadataWith>,
 }
 
@@ -150,7 +143,29 @@ pub(crate) struct Operations {
 #[repr(C)]
 #[derive(Debug)]
 pub(crate) struct Lrmd {
-    pub(crate) operations: *mut Operations,
-    /// A counted reference to a `Connection`.
-    pub(crate) own: *const c_void,
+    pub(crate) operations: Option<Box<Operations>>,
+    connection: *const Connection,
+}
+
+impl Lrmd {
+    /// Creates the structure, which keeps a share of its connection.
+    pub(crate) fn new(operations: Operations, connection: Rc<Connection>) -> Lrmd {
+        Lrmd { operations: Some(Box::new(operations)), connection: Rc::into_raw(connection) }
+    }
+}
+
+// SAFETY: the private field has the share from `new` until `drop`
+unsafe impl Object for Lrmd {
+    type State = Connection;
+
+    fn state(&self) -> *const Connection {
+        self.connection
+    }
+}
+
+impl Drop for Lrmd {
+    fn drop(&mut self) {
+        // SAFETY: the share from `new`
+        drop(unsafe { Rc::from_raw(self.connection) });
+    }
 }

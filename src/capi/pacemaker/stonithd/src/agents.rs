@@ -2,7 +2,8 @@
 
 use crate::client::EINVAL;
 use crate::types::Stonith;
-use capi_ffi::pacemaker::{Builder, KeyValue, entry, log, text};
+use capi_ffi::pacemaker::{Chain, KeyValue, entry, log};
+use capi_ffi::{Handle, InOut, Text};
 use core_messages::fencer::provider_namespace;
 use std::ffi::{CStr, CString, c_char, c_int, c_uint};
 use std::os::unix::ffi::OsStringExt;
@@ -91,58 +92,35 @@ fn names(namespace: Namespace) -> Vec<CString> {
 }
 
 /// Appends the names of this host's agents to a list. Returns their number.
-///
-/// # Safety
-/// `namespace` is null or a string; `agents` is null or points to a list.
 #[entry(on_panic = EINVAL)]
 pub(crate) unsafe extern "C-unwind" fn list_agents(
-    _st: *mut Stonith,
+    _st: Handle<Stonith>,
     _options: c_int,
-    namespace: *const c_char,
-    agents: *mut *mut KeyValue,
+    namespace: Text,
+    agents: InOut<Chain<KeyValue>>,
     _timeout: c_int,
 ) -> c_int {
-    if agents.is_null() {
-        return -libc::EFAULT;
-    }
-    // SAFETY: null or a string, by the caller's contract
-    let names = names(Namespace::named(unsafe { text(namespace) }.as_deref()));
-    // SAFETY: points to a list, by the caller's contract
-    let mut list = unsafe { Builder::pairs(agents) };
-    names.iter().for_each(|name| list.pair(None, Some(name)));
+    let Some(agents) = agents else { return -libc::EFAULT };
+    let names = names(Namespace::named(namespace.decoded().as_deref()));
+    agents.extend(names.iter().map(|name| KeyValue::new(Text::NULL, name.as_c_str())));
     c_int::try_from(names.len()).unwrap_or(c_int::MAX)
 }
 
 /// Returns whether an agent is in the list of this host's agents.
-///
-/// # Safety
-/// `agent` is null or a string.
 #[entry(on_panic = false)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn stonith_agent_exists(agent: *const c_char, _timeout: c_int) -> bool {
-    if agent.is_null() {
-        return false;
-    }
-    // SAFETY: a string, by the caller's contract
-    let agent = unsafe { CStr::from_ptr(agent) };
-    names(Namespace::Any).iter().any(|name| name.as_c_str() == agent)
+unsafe extern "C-unwind" fn stonith_agent_exists(agent: Text, _timeout: c_int) -> bool {
+    agent.to_c_string().is_some_and(|agent| names(Namespace::Any).contains(&agent))
 }
 
 /// Returns the namespace with a name.
-///
-/// # Safety
-/// `name` is null or a string.
 #[entry(on_panic = Namespace::Invalid as c_uint)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn stonith_text2namespace(name: *const c_char) -> c_uint {
-    // SAFETY: the caller's contract, passed on
-    Namespace::named(unsafe { text(name) }.as_deref()) as c_uint
+unsafe extern "C-unwind" fn stonith_text2namespace(name: Text) -> c_uint {
+    Namespace::named(name.decoded().as_deref()) as c_uint
 }
 
 /// Returns a namespace's name.
-///
-/// # Safety
-/// Always safe.
 #[entry(on_panic = null())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn stonith_namespace2text(namespace: c_uint) -> *const c_char {
@@ -150,24 +128,15 @@ unsafe extern "C-unwind" fn stonith_namespace2text(namespace: c_uint) -> *const 
 }
 
 /// Returns the namespace in which an agent exists.
-///
-/// # Safety
-/// The texts are null or strings.
 #[entry(on_panic = Namespace::Invalid as c_uint)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn stonith_get_namespace(agent: *const c_char, name: *const c_char) -> c_uint {
-    // SAFETY: the caller's contract, passed on
-    let (agent, name) = unsafe { (text(agent), text(name)) };
-    Namespace::of_agent(agent.as_deref().unwrap_or_default(), name.as_deref()) as c_uint
+unsafe extern "C-unwind" fn stonith_get_namespace(agent: Text, name: Text) -> c_uint {
+    Namespace::of_agent(&agent.decoded().unwrap_or_default(), name.decoded().as_deref()) as c_uint
 }
 
 /// Returns the name of the namespace in which an agent exists.
-///
-/// # Safety
-/// As `stonith_get_namespace()`.
 #[entry(on_panic = null(), exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn get_stonith_provider(agent: *const c_char, provider: *const c_char) -> *const c_char {
-    // SAFETY: the caller's contract, passed on
-    Namespace::of(unsafe { stonith_get_namespace(agent, provider) }).c_name().as_ptr()
+unsafe extern "C-unwind" fn get_stonith_provider(agent: Text, provider: Text) -> *const c_char {
+    Namespace::of_agent(&agent.decoded().unwrap_or_default(), provider.decoded().as_deref()).c_name().as_ptr()
 }

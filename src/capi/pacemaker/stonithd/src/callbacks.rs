@@ -2,8 +2,9 @@
 //!
 //! Counterpart: `invoke_registered_callbacks()` and what belongs to it in `lib/fencing/st_client.c` (2.1.5).
 
-use crate::results::{CResult, legacy_code};
+use crate::results::{legacy_code, to_c_result};
 use crate::types::{CallbackData, ResultCallback, Stonith};
+use capi_ffi::Backlink;
 use capi_ffi::pacemaker::{Source, call, log};
 use core_agents::Outcome;
 use core_messages::fencer::{FenceResult, Options};
@@ -11,20 +12,18 @@ use pacemaker_client::CallId;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::ffi::{c_int, c_void};
-use std::ptr::null_mut;
 
 /// The callbacks of a client.
 #[derive(Default)]
 pub(crate) struct Callbacks {
     calls: RefCell<BTreeMap<CallId, Pending>>,
     /// The callback for the results of all calls.
-    global: Cell<Option<ResultCallback>>,
+    global: Cell<Option<Recipient>>,
 }
 
 /// The callback for the result of one call.
 pub(crate) struct Registration {
-    pub(crate) callback: Option<ResultCallback>,
-    pub(crate) user_data: *mut c_void,
+    pub(crate) recipient: Option<Recipient>,
     pub(crate) options: Options,
     /// Name of the callback in the log.
     pub(crate) name: Option<String>,
@@ -36,25 +35,38 @@ struct Pending {
     timer: Option<Source>,
 }
 
-/// Passes a result to a callback. `number` is that of the call, or the negative errno of a call that was not sent.
-pub(crate) fn invoke_callback(
-    st: *mut Stonith,
-    number: c_int,
-    result: &FenceResult,
+/// A caller's callback for results, with its data.
+#[derive(Clone, Copy)]
+pub(crate) struct Recipient {
     callback: ResultCallback,
     user_data: *mut c_void,
-) {
-    let c = CResult::new(result);
-    let mut data = CallbackData { rc: legacy_code(result), call_id: number, user_data, result: c.as_ptr().cast() };
-    let data = &raw mut data;
-    // SAFETY: the caller's function; the data lives until it returns
-    call(|| unsafe { callback(st, data) });
+}
+
+impl Recipient {
+    /// Pairs a callback with its data.
+    ///
+    /// # Safety
+    /// The callback accepts `user_data` with any result, as long as the recipient is used.
+    pub(crate) unsafe fn new(callback: ResultCallback, user_data: *mut c_void) -> Recipient {
+        Recipient { callback, user_data }
+    }
+
+    /// Calls the callback. `number` is that of the call, or the negative errno of a call that was not sent.
+    pub(crate) fn report(self, st: &Backlink<Stonith>, number: c_int, result: &FenceResult) {
+        let Recipient { callback, user_data } = self;
+        let full = to_c_result(result);
+        let mut data = CallbackData { rc: legacy_code(result), call_id: number, user_data, result: Some(&full) };
+
+        let data = &raw mut data;
+        // SAFETY: the callback accepts its data, as `new` requires; the structure lives until it returns
+        call(|| unsafe { callback(st.as_ptr(), data) });
+    }
 }
 
 impl Callbacks {
     /// Sets or removes the callback for all calls.
-    pub(crate) fn set_global(&self, callback: Option<ResultCallback>) {
-        self.global.set(callback);
+    pub(crate) fn set_global(&self, recipient: Option<Recipient>) {
+        self.global.set(recipient);
     }
 
     /// Adds or replaces the callback for a call.
@@ -76,15 +88,15 @@ impl Callbacks {
     }
 
     /// Passes the result of a call to its callback, which is then removed, and to the one for all calls.
-    pub(crate) fn report(&self, st: *mut Stonith, call: CallId, result: &FenceResult) {
+    pub(crate) fn report(&self, st: &Backlink<Stonith>, call: CallId, result: &FenceResult) {
         let number = call.0;
         let pending = self.calls.borrow_mut().remove(&call);
-        let callback = pending.as_ref().and_then(|Pending { registration, .. }| {
+        let recipient = pending.as_ref().and_then(|Pending { registration, .. }| {
             let is_wanted = result.is_success() || !registration.options.contains(Options::REPORT_ONLY_SUCCESS);
-            registration.callback.filter(|_| is_wanted).map(|callback| (callback, registration.user_data))
+            if is_wanted { registration.recipient } else { None }
         });
-        match callback {
-            Some((callback, user_data)) => invoke_callback(st, number, result, callback, user_data),
+        match recipient {
+            Some(recipient) => recipient.report(st, number, result),
             None if self.global.get().is_none() && !result.is_success() => {
                 let Outcome { code, status, reason } = &result.outcome;
                 let reason = reason.as_deref().map_or_else(String::new, |reason| format!(": {reason}"));
@@ -98,8 +110,8 @@ impl Callbacks {
             None => {}
         }
         // the first callback may have deleted the connection, and with it this one
-        if let Some(callback) = self.global.get() {
-            invoke_callback(st, number, result, callback, null_mut());
+        if let Some(recipient) = self.global.get() {
+            recipient.report(st, number, result);
         }
     }
 

@@ -9,6 +9,7 @@ use crate::notifications::Notifications;
 use crate::results::legacy_code;
 use crate::types::{Stonith, state};
 use capi_ffi::pacemaker::{Ipc, Source, Watch, Watched, dispatch_events, log, parse, results};
+use capi_ffi::{Backlink, Out, write_optional};
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{self, Call, FenceResult, Notification, Options, Request, code};
 use core_xml::Form;
@@ -18,7 +19,6 @@ use pacemaker_client::fencer::{Error, Event, Reply, Session, Updates, Wait, with
 use pacemaker_client::session::Session as _;
 use std::cell::{Cell, RefCell};
 use std::ffi::{CStr, c_int};
-use std::ptr::null_mut;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
@@ -34,8 +34,7 @@ const SEND: &CStr = c"stonith_send_command";
 /// The private data of a `stonith_t`. The main loop's sources share it, so that it stays valid if a callback deletes the
 /// `stonith_t`.
 pub(crate) struct Client {
-    /// Null once the `stonith_t` is deleted.
-    handle: Cell<*mut Stonith>,
+    pub(crate) handle: Backlink<Stonith>,
     link: RefCell<Option<Link>>,
     session: RefCell<Session>,
     /// Whether the main loop is passing events to callbacks.
@@ -97,9 +96,9 @@ impl Answer {
 
 impl Client {
     /// Creates the private data of `handle`, without callbacks. Does not connect.
-    pub(crate) fn new(handle: *mut Stonith) -> Client {
+    pub(crate) fn new(handle: Backlink<Stonith>) -> Client {
         Client {
-            handle: Cell::new(handle),
+            handle,
             link: RefCell::default(),
             // This library waits forever for acknowledgements, so the timeout for those has no use.
             session: RefCell::new(Session::new(Duration::ZERO)),
@@ -109,60 +108,29 @@ impl Client {
         }
     }
 
-    /// Returns the client of a `stonith_t`, or `None` for null.
-    ///
-    /// # Safety
-    /// `st` is null or of this library and not deleted.
-    pub(crate) unsafe fn of(st: *const Stonith) -> Option<Rc<Client>> {
-        // SAFETY: null or of this library, by the caller's contract
-        let client = unsafe { st.as_ref() }?.client.cast::<Client>();
-        // SAFETY: made by Rc::into_raw() when the `stonith_t` was created; it owns a reference
-        unsafe {
-            Rc::increment_strong_count(client);
-            Some(Rc::from_raw(client))
-        }
-    }
-
-    /// Returns the `stonith_t`, or null if it is deleted.
-    pub(crate) fn handle(&self) -> *mut Stonith {
-        self.handle.get()
-    }
-
-    /// Removes the connection, all callbacks and the pointer to the `stonith_t`, which is about to be deleted.
+    /// Removes the connection and all callbacks of a `stonith_t` that is about to be deleted.
     pub(crate) fn detach(&self) {
         drop(self.link.take());
         self.clear_callbacks();
         self.notifications.clear();
-        self.handle.set(null_mut());
-    }
-
-    /// Returns the `stonith_t`, or `None` once it is deleted.
-    fn fields(&self) -> Option<&Stonith> {
-        // SAFETY: null or live: `detach` is called before it is freed; its fields are cells
-        unsafe { self.handle.get().as_ref() }
     }
 
     /// Returns whether the field `state` of the `stonith_t` says connected. Does not check the socket.
     pub(crate) fn is_connected(&self) -> bool {
-        self.fields().is_some_and(|fields| fields.state.get() != state::DISCONNECTED)
+        self.handle.get(|st| st.state).is_some_and(|current| current != state::DISCONNECTED)
     }
 
     /// Ends the registration and sets the state to disconnected. Neither closes the connection nor reports an event. Callbacks for
     /// results and their timers stay.
     fn mark_disconnected(&self) {
         self.session.borrow_mut().handle_disconnect();
-        if let Some(fields) = self.fields() {
-            fields.state.set(state::DISCONNECTED);
-        }
+        self.handle.set(|st| &mut st.state, state::DISCONNECTED);
     }
 
     /// Connects and registers. With a null `fd`, the main loop handles events. Otherwise, `fd` receives the descriptor, and the
     /// caller polls it.
-    ///
-    /// # Safety
-    /// `fd` is null or valid for a write.
-    pub(crate) unsafe fn connect(self: &Rc<Self>, name: Option<&str>, fd: *mut c_int) -> Result<(), c_int> {
-        let in_loop = fd.is_null();
+    pub(crate) fn connect(self: &Rc<Self>, name: Option<&str>, fd: Out<c_int>) -> Result<(), c_int> {
+        let in_loop = fd.is_none();
         let client = name.unwrap_or("client");
         log!(
             Debug,
@@ -172,8 +140,7 @@ impl Client {
         );
         drop(self.link.take());
         let connected = Ipc::connect(fencer::NAME, 0).map_err(|_| ENOTCONN).and_then(|ipc| {
-            // SAFETY: null or valid for a write, by the caller's contract
-            unsafe { capi_ffi::set(fd, ipc.fd()) };
+            write_optional(fd, ipc.fd());
             self.register(&ipc, name).map(|token| (ipc, token))
         });
         let (ipc, token) = connected.inspect_err(|code| {
@@ -186,9 +153,7 @@ impl Client {
         let listener = || Listener { client: Rc::clone(self), ipc: Rc::clone(&ipc) };
         let watch = in_loop.then(|| Watch::new(fd, Rc::new(listener())));
         self.link.replace(Some(Link { ipc, watch }));
-        if let Some(fields) = self.fields() {
-            fields.state.set(state::CONNECTED);
-        }
+        self.handle.set(|st| &mut st.state, state::CONNECTED);
         Ok(())
     }
 
@@ -222,7 +187,7 @@ impl Client {
 
     /// Calls the callbacks that are registered for `st_notify_disconnect`.
     fn report_disconnection(&self) {
-        self.notifications.report_disconnection(self.handle());
+        self.notifications.report_disconnection(&self.handle);
     }
 
     /// Returns a shared reference to the IPC connection, or `None` if there is none.
@@ -235,15 +200,17 @@ impl Client {
     /// # Errors
     /// A negative errno if the request was not sent, or if its reply is missing or invalid.
     pub(crate) fn request(&self, request: Request, options: c_int, timeout: c_int) -> Result<Answer, c_int> {
-        let fields = self.fields().filter(|_| self.is_connected()).ok_or(ENOTCONN)?;
+        if !self.is_connected() {
+            return Err(ENOTCONN);
+        }
         let ipc = self.ipc().ok_or(ENOTCONN)?;
 
         // The counter is a public field, which callers may change.
-        let id = CallId(fields.call_id.get()).next();
+        let id = CallId(self.handle.get(|st| st.call_id).ok_or(ENOTCONN)?).next();
         let operation = request.operation().name();
         let call = Call { request, options: Options::from_bits_retain(options), timeout };
         let request = self.session.borrow().request_with_id(id, &call).map_err(|_| ENOTCONN)?;
-        fields.call_id.set(id.0);
+        self.handle.set(|st| &mut st.call_id, id.0);
 
         let text = request.message.direct_text();
         let limit = with_grace(timeout);
@@ -263,6 +230,11 @@ impl Client {
             ECOMM
         })?;
         reply.map_or(Ok(Answer::Sent(id.0)), |text| read_reply(&text, id))
+    }
+
+    /// Sends a request and discards any output. Returns 0 or a negative errno, or the call id of an asynchronous request.
+    pub(crate) fn send(&self, request: Request, options: c_int, timeout: c_int) -> c_int {
+        self.request(request, options, timeout).map_or_else(|code| code, |answer| answer.code())
     }
 
     /// Subscribes to an event at the fencer, or unsubscribes, and waits for the acknowledgement. Does nothing while
@@ -315,7 +287,7 @@ impl Client {
 
             let reason = "Fencer accepted request but did not reply in time";
             let result = FenceResult::from(Outcome::with_reason(code::ERROR, ExecStatus::Timeout, reason));
-            client.callbacks.report(client.handle(), call, &result);
+            client.callbacks.report(&client.handle, call, &result);
         })
     }
 
@@ -334,13 +306,13 @@ impl Client {
         let event = self.session.borrow_mut().handle_notification(notification, Instant::now());
         match event {
             Event::Finished { call, result: Ok(result) } | Event::OtherResult { call, result } => {
-                self.callbacks.report(self.handle(), call, &result);
+                self.callbacks.report(&self.handle, call, &result);
             }
             Event::TimeoutUpdate { call, limit: Some(limit), .. } => {
                 self.callbacks.replace_timer(call, self.start_timer(call, limit));
             }
-            Event::Notification { topic, details } => self.notifications.report(self.handle(), topic.name(), &details),
-            Event::OtherNotification { name, details } => self.notifications.report(self.handle(), &name, &details),
+            Event::Notification { topic, details } => self.notifications.report(&self.handle, topic.name(), &details),
+            Event::OtherNotification { name, details } => self.notifications.report(&self.handle, &name, &details),
             // No message ends a call with an error.
             Event::TimeoutUpdate { limit: None, .. } | Event::Finished { result: Err(_), .. } => {}
         }

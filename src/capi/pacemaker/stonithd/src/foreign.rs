@@ -1,10 +1,8 @@
 //! Declarations for the parts of libcrmcommon and libcrmservice that this library uses.
 
-use capi_ffi::pacemaker::ServiceAction;
-use std::ffi::{c_char, c_int};
-
-/// A callback for an action.
-pub(crate) type ServiceCallback = unsafe extern "C-unwind" fn(*mut ServiceAction);
+use capi_ffi::Text;
+use capi_ffi::pacemaker::{OwnedAction, OwnedText, TextArray};
+use std::ffi::c_int;
 
 /// `crm_time_t` (`crm/common/iso8601.h`), which only libcrmcommon accesses.
 #[repr(C)]
@@ -22,24 +20,12 @@ pub(crate) mod show_time {
 
 unsafe extern "C-unwind" {
     // libcrmcommon
-    pub(crate) fn crm_time_new(text: *const c_char) -> *mut Time;
-    pub(crate) fn crm_time_set_timet(time: *mut Time, source: *const libc::time_t);
-    pub(crate) fn crm_time_as_string(time: *const Time, flags: c_int) -> *mut c_char;
+    pub(crate) safe fn crm_time_new(text: Text) -> *mut Time;
+    pub(crate) fn crm_time_set_timet(time: *mut Time, source: &libc::time_t);
+    pub(crate) fn crm_time_as_string(time: *const Time, flags: c_int) -> OwnedText;
     pub(crate) fn crm_time_free(time: *mut Time);
     #[cfg(not(pacemaker_3))]
-    pub(crate) fn dump_xml_formatted_with_text(node: *mut sys_xml::node::XmlNode) -> *mut c_char;
+    pub(crate) fn dump_xml_formatted_with_text(node: *mut sys_xml::node::XmlNode) -> OwnedText;
     // libcrmservice
-    pub(crate) fn services_action_create_generic(
-        path: *const c_char,
-        arguments: *const *const c_char,
-    ) -> *mut ServiceAction;
-    pub(crate) fn services_action_async_fork_notify(
-        action: *mut ServiceAction,
-        ended: Option<ServiceCallback>,
-        forked: Option<ServiceCallback>,
-    ) -> glib_sys::gboolean;
-    pub(crate) fn services_action_sync(action: *mut ServiceAction) -> glib_sys::gboolean;
-    pub(crate) fn services_action_free(action: *mut ServiceAction);
-    #[cfg(not(pacemaker_3))]
-    pub(crate) fn services__exit_reason(action: *const ServiceAction) -> *const c_char;
+    pub(crate) safe fn services_action_create_generic(path: Text, arguments: TextArray) -> Option<OwnedAction>;
 }

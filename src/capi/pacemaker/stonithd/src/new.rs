@@ -1,11 +1,11 @@
 //! Creates, connects and deletes `stonith_t` objects.
 
 use crate::client::{Client, EINVAL, ENOTCONN};
-use crate::types::{Functions, Stonith, state};
+use crate::types::{Functions, Stonith};
 use crate::{agents, devices, fence, history, levels, metadata, registrations, validate};
-use capi_ffi::pacemaker::{allocate, entry, log, results, text};
-use std::cell::Cell;
-use std::ffi::{CStr, c_char, c_int};
+use capi_ffi::pacemaker::{Owned, allocate, entry, log, results};
+use capi_ffi::{Backlink, Handle, Out, Text};
+use std::ffi::{CStr, c_int};
 use std::ptr::null_mut;
 use std::rc::Rc;
 use std::time::Duration;
@@ -41,40 +41,22 @@ const TABLE: Functions = Functions {
     fence_with_delay: fence::fence_with_delay,
 };
 
-/// Connects and registers as `name`. With a null `fd`, the main loop handles events; otherwise `fd` receives the
-/// descriptor. Returns 0 or a negative errno.
-///
-/// # Safety
-/// `st` is null or of this library. `name` is null or a string. `fd` is null or valid for a write.
-#[entry(on_panic = ENOTCONN)]
-pub(crate) unsafe extern "C-unwind" fn connect(st: *mut Stonith, name: *const c_char, fd: *mut c_int) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    unsafe {
-        let (Some(client), name) = (Client::of(st), text(name)) else { return EINVAL };
-        client.connect(name.as_deref(), fd).err().unwrap_or(0)
+/// Creates a `stonith_t` and returns its client, or `None` if there is no memory. The object lives until [`delete`].
+pub(crate) fn create() -> Option<Rc<Client>> {
+    let st = allocate::<Stonith>();
+    if st.is_null() {
+        return None;
     }
+
+    // SAFETY: the object is written below, and only `delete` frees it, which takes the link
+    let client = Rc::new(Client::new(unsafe { Backlink::new(st) }));
+    // SAFETY: allocated for this structure, and not shared yet
+    unsafe { st.write(Stonith::new(TABLE, Rc::clone(&client))) };
+    Some(client)
 }
 
-/// Closes the connection and returns 0. Registered callbacks stay.
-///
-/// # Safety
-/// `st` is null or of this library.
-#[entry(on_panic = EINVAL)]
-pub(crate) unsafe extern "C-unwind" fn disconnect(st: *mut Stonith) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    let Some(client) = (unsafe { Client::of(st) }) else { return EINVAL };
-    client.disconnect();
-    0
-}
-
-/// Disconnects if necessary, removes all callbacks and frees the `stonith_t`.
-///
-/// # Safety
-/// `st` is null or of this library. It is not used any more.
-#[entry(on_panic = EINVAL)]
-pub(crate) unsafe extern "C-unwind" fn free(st: *mut Stonith) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    let Some(client) = (unsafe { Client::of(st) }) else { return EINVAL };
+/// Disconnects if necessary, removes all callbacks and frees a client's `stonith_t`.
+pub(crate) fn delete(client: &Client) {
     if client.is_connected() {
         if cfg!(pacemaker_3) {
             // so that no callback learns about the disconnection
@@ -82,69 +64,66 @@ pub(crate) unsafe extern "C-unwind" fn free(st: *mut Stonith) -> c_int {
         }
         client.disconnect();
     }
+
     client.detach();
-    // SAFETY: created by `stonith_api_new()`, and not used any more
-    unsafe {
-        drop(Box::from_raw((*st).functions));
-        drop(Rc::from_raw((*st).client.cast::<Client>()));
-        libc::free(st.cast());
-    }
+    // SAFETY: null or from `create`; the link yields it once, and Rust code has no other way to the object
+    drop(unsafe { Owned::from_raw(client.handle.take()) });
+}
+
+/// Connects and registers as `name`. With a null `fd`, the main loop handles events; otherwise `fd` receives the
+/// descriptor. Returns 0 or a negative errno.
+#[entry(on_panic = ENOTCONN)]
+unsafe extern "C-unwind" fn connect(st: Handle<Stonith>, name: Text, fd: Out<c_int>) -> c_int {
+    let Some(client) = st.state() else { return EINVAL };
+    client.connect(name.decoded().as_deref(), fd).err().unwrap_or(0)
+}
+
+/// Closes the connection and returns 0. Registered callbacks stay.
+#[entry(on_panic = EINVAL)]
+unsafe extern "C-unwind" fn disconnect(st: Handle<Stonith>) -> c_int {
+    let Some(client) = st.state() else { return EINVAL };
+    client.disconnect();
+    0
+}
+
+/// Does [`delete`], and returns 0.
+#[entry(on_panic = EINVAL)]
+unsafe extern "C-unwind" fn free(st: Handle<Stonith>) -> c_int {
+    let Some(client) = st.state() else { return EINVAL };
+    delete(&client);
     0
 }
 
 /// Creates an object for a connection to this host's fencer.
-///
-/// # Safety
-/// As every function of this library, only one thread at a time may call this.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-pub(crate) unsafe extern "C-unwind" fn stonith_api_new() -> *mut Stonith {
-    let st = allocate::<Stonith>();
-    if !st.is_null() {
-        let new = Stonith {
-            state: Cell::new(state::DISCONNECTED),
-            call_id: Cell::new(1),
-            #[cfg(not(pacemaker_3))]
-            call_timeout: Cell::new(0),
-            client: Rc::into_raw(Rc::new(Client::new(st))).cast(),
-            functions: Box::into_raw(Box::new(TABLE)),
-        };
-        // SAFETY: allocated for this structure, and not shared yet
-        unsafe { st.write(new) };
-    }
-    st
+unsafe extern "C-unwind" fn stonith_api_new() -> *mut Stonith {
+    create().map_or(null_mut(), |client| client.handle.as_ptr())
 }
 
 /// Disconnects and frees the object, with the function in its table.
-///
-/// # Safety
-/// `st` is null or of this library. It is not used any more.
 #[entry]
 #[unsafe(no_mangle)]
-pub(crate) unsafe extern "C-unwind" fn stonith_api_delete(st: *mut Stonith) {
-    // SAFETY: null or of this library, by the caller's contract
-    if let Some(functions) = unsafe { st.as_ref().and_then(|st| st.functions.as_ref()) } {
-        let free = functions.free;
-        // SAFETY: the same
-        unsafe { free(st) };
+unsafe extern "C-unwind" fn stonith_api_delete(st: Handle<Stonith>) {
+    let Some(client) = st.state() else { return };
+    if let Some(Some(free)) = client.handle.get(|st| Some(st.functions.as_ref()?.free)) {
+        // SAFETY: the backlink leads to a living object; a caller's replacement takes the same arguments
+        unsafe { free(Handle::from_ptr(client.handle.as_ptr())) };
     }
 }
 
 /// Connects with the main loop. Tries it this many times, with pauses. Returns the result of the last attempt.
-///
-/// # Safety
-/// `st` is null or of this library; `name` is null or a string.
 #[entry(on_panic = ENOTCONN)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn stonith_api_connect_retry(st: *mut Stonith, name: *const c_char, attempts: c_int) -> c_int {
+unsafe extern "C-unwind" fn stonith_api_connect_retry(st: Handle<Stonith>, name: Text, attempts: c_int) -> c_int {
     const FUNCTION: &CStr = c"stonith_api_connect_retry";
-    // SAFETY: null or of this library, by the caller's contract
-    let functions = unsafe { st.as_ref().and_then(|st| st.functions.as_ref()) };
-    let Some(connect) = functions.map(|functions| functions.connect) else { return EINVAL };
+    let Some(client) = st.state() else { return EINVAL };
+    let Some(Some(connect)) = client.handle.get(|st| Some(st.functions.as_ref()?.connect)) else { return EINVAL };
+
     let mut code = EINVAL;
     for attempt in 1..=attempts {
-        // SAFETY: the caller's contract, passed on
-        code = unsafe { connect(st, name, null_mut()) };
+        // SAFETY: a backlink is null or leads to a living object; a caller's replacement takes the same arguments
+        code = unsafe { connect(Handle::from_ptr(client.handle.as_ptr()), name, None) };
         if code == 0 {
             return 0;
         }
@@ -163,12 +142,8 @@ unsafe extern "C-unwind" fn stonith_api_connect_retry(st: *mut Stonith, name: *c
 }
 
 /// Handles all waiting events, for callers without a main loop. Returns whether the connection is still open.
-///
-/// # Safety
-/// `st` is null or of this library.
 #[entry(on_panic = false)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn stonith_dispatch(st: *mut Stonith) -> bool {
-    // SAFETY: the caller's contract, passed on
-    unsafe { Client::of(st) }.is_some_and(|client| client.dispatch())
+unsafe extern "C-unwind" fn stonith_dispatch(st: Handle<Stonith>) -> bool {
+    st.state().is_some_and(|client| client.dispatch())
 }

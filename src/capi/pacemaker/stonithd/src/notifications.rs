@@ -3,9 +3,10 @@
 //! Counterpart: `stonith_send_notification()` and what belongs to it in `lib/fencing/st_client.c` (2.1.5). Registrations outlive a
 //! disconnection, but subscriptions at the fencer do not.
 
-use crate::results::{CResult, legacy_code, pointer};
-use crate::types::{Event, EventCallback, Stonith};
+use crate::results::{legacy_code, to_c_result};
+use crate::types::{Event, Stonith};
 use capi_ffi::pacemaker::{c_text, call};
+use capi_ffi::{Backlink, Text};
 use core_messages::fencer::{Details, FenceResult};
 use core_xml::Document;
 use std::cell::{Cell, RefCell};
@@ -14,6 +15,11 @@ use std::rc::Rc;
 
 /// The event that this library creates itself: the end of the connection.
 const DISCONNECTED: &str = "st_notify_disconnect";
+
+/// A callback for events. Only C callers create one.
+#[repr(transparent)]
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct EventCallback(unsafe extern "C-unwind" fn(*mut Stonith, *mut Event));
 
 /// The callbacks of a client, in the order of their registration.
 #[derive(Default)]
@@ -29,29 +35,31 @@ struct Registration {
 
 impl Notifications {
     /// Passes an event to its callbacks. `operation` is the event's name for them.
-    fn deliver(&self, st: *mut Stonith, event: &str, operation: Option<&str>, details: &Details) {
+    fn deliver(&self, st: &Backlink<Stonith>, event: &str, operation: Option<&str>, details: &Details) {
         let registered: Vec<_> = self.0.borrow().iter().filter(|each| each.event == event).cloned().collect();
         for registration in registered {
-            if let Some(callback) = registration.callback.filter(|_| registration.is_live.get()) {
+            if registration.is_live.get()
+                && let Some(callback) = registration.callback
+            {
                 invoke_callback(st, operation, details, callback);
             }
         }
     }
 
     /// Passes an event of the fencer to the callbacks that are registered for its name.
-    pub(crate) fn report(&self, st: *mut Stonith, event: &str, details: &Details) {
+    pub(crate) fn report(&self, st: &Backlink<Stonith>, event: &str, details: &Details) {
         self.deliver(st, event, Some(event), details);
     }
 
     /// Reports the end of the connection. The event has neither a name nor a result.
-    pub(crate) fn report_disconnection(&self, st: *mut Stonith) {
+    pub(crate) fn report_disconnection(&self, st: &Backlink<Stonith>) {
         let nothing = Document::new("notify");
         self.deliver(st, DISCONNECTED, None, &Details::new(FenceResult::of(&nothing, nothing.root())));
     }
 
     /// Adds a callback. Returns false if the event already has it.
     pub(crate) fn add(&self, event: &str, callback: Option<EventCallback>) -> bool {
-        let address = |callback: Option<EventCallback>| callback.map(|callback| callback as usize);
+        let address = |callback: Option<EventCallback>| callback.map(|callback| callback.0 as usize);
         let mut all = self.0.borrow_mut();
         if all.iter().any(|each| each.event == event && address(each.callback) == address(callback)) {
             return false;
@@ -80,8 +88,8 @@ impl Notifications {
 }
 
 /// Calls a callback with a `stonith_event_t` built from `details`, which is valid only during the call.
-fn invoke_callback(st: *mut Stonith, operation: Option<&str>, details: &Details, callback: EventCallback) {
-    let result = CResult::new(&details.result);
+fn invoke_callback(st: &Backlink<Stonith>, operation: Option<&str>, details: &Details, callback: EventCallback) {
+    let result = to_c_result(&details.result);
     let texts = [
         operation,
         details.fencing.as_deref(),
@@ -94,13 +102,13 @@ fn invoke_callback(st: *mut Stonith, operation: Option<&str>, details: &Details,
     ];
     let texts: [Option<CString>; 8] = texts.map(|text| text.map(c_text));
     let [operation, id, origin, target, action, executioner, device, client] =
-        texts.each_ref().map(|text| pointer(text.as_ref()));
+        texts.each_ref().map(|text| Text::from(text.as_deref()));
     let mut event = Event {
         id,
         #[cfg(not(pacemaker_3))]
-        kind: std::ptr::null(),
+        kind: Text::NULL,
         #[cfg(not(pacemaker_3))]
-        message: std::ptr::null(),
+        message: Text::NULL,
         operation,
         rc: legacy_code(&details.result),
         origin,
@@ -109,9 +117,9 @@ fn invoke_callback(st: *mut Stonith, operation: Option<&str>, details: &Details,
         executioner,
         device,
         client,
-        result: result.as_ptr().cast(),
+        result: Some(&result),
     };
     let event = &raw mut event;
-    // SAFETY: the caller's function; the event lives until it returns
-    call(|| unsafe { callback(st, event) });
+    // SAFETY: a callback for events, by its type's invariant; the event lives until it returns
+    call(|| unsafe { (callback.0)(st.as_ptr(), event) });
 }

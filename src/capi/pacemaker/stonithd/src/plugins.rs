@@ -18,7 +18,7 @@ unsafe extern "C-unwind" fn log_for_plugin(priority: c_uint, format: *const c_ch
         4 => Level::Info,
         _ => Level::Debug,
     };
-    // SAFETY: the caller's contract, passed on
+    // SAFETY: pils/plugin.h: a plugin logs with the format and arguments of printf(3)
     if let Some(line) = unsafe { formatted(format, arguments) } {
         log_line(level, c"stonith_plugin", c"plugins", 0, &line.to_string_lossy());
     }
@@ -30,9 +30,6 @@ pub(crate) fn metadata(name: &str) -> Option<String> {
 }
 
 /// Describes a result code of the library that loads plugins. Exists only because the reference has it.
-///
-/// # Safety
-/// Always safe.
 #[entry(on_panic = null(), exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn i_hate_pils(code: c_int) -> *const c_char {

@@ -4,14 +4,15 @@
 //! write to syslog, because such programs do not set up pacemaker's log.
 
 use crate::client::{Answer, Client, ENOTCONN};
-use crate::new::{stonith_api_delete, stonith_api_new};
+use crate::new;
 use crate::types::Stonith;
-use capi_ffi::pacemaker::{c_text, entry, log, results::describe, text};
+use capi_ffi::pacemaker::{c_text, entry, log, results::describe};
+use capi_ffi::{Handle, Text};
 use core_agents::targets_in;
 use core_messages::fencer::{Options, Request, State};
-use glib_sys::{GFALSE, GTRUE, gboolean};
-use std::ffi::{CStr, c_char, c_int};
-use std::ptr::null_mut;
+use glib_sys::{GFALSE, gboolean};
+use std::ffi::{CStr, c_int};
+use std::mem::MaybeUninit;
 use std::rc::Rc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -24,7 +25,6 @@ const HISTORY_TIMEOUT: c_int = 120;
 
 /// A connection for one request. It ends on drop.
 struct Connection {
-    st: *mut Stonith,
     client: Rc<Client>,
 }
 
@@ -34,21 +34,16 @@ impl Connection {
     /// # Errors
     /// A negative errno.
     fn open() -> Result<Connection, c_int> {
-        // SAFETY: stonith_api_new(): always safe; null or a new object
-        let st = unsafe { stonith_api_new() };
-        // SAFETY: null or of this library
-        let connection = Connection { st, client: unsafe { Client::of(st) }.ok_or(-libc::ENOMEM)? };
-        let mut fd = -1;
-        // SAFETY: a local variable
-        unsafe { connection.client.connect(Some(NAME), &raw mut fd) }?;
+        let connection = Connection { client: new::create().ok_or(-libc::ENOMEM)? };
+        // Asking for the descriptor keeps the connection out of the main loop.
+        connection.client.connect(Some(NAME), Some(&mut MaybeUninit::uninit()))?;
         Ok(connection)
     }
 }
 
 impl Drop for Connection {
     fn drop(&mut self) {
-        // SAFETY: of this library, and not used any more
-        unsafe { stonith_api_delete(self.st) };
+        new::delete(&self.client);
     }
 }
 
@@ -93,8 +88,7 @@ fn kick(node: &Node, timeout: c_int, action: &str) -> c_int {
     };
     let (target, options) = node.target();
     let request = Request::Fence { target: target.into(), action: action.to_owned(), tolerance: 0, delay: 0 };
-    let answer = connection.client.request(request, (options | Options::ALLOW_SELF).bits(), timeout);
-    let code = answer.map_or_else(|code| code, |answer| answer.code());
+    let code = connection.client.send(request, (options | Options::ALLOW_SELF).bits(), timeout);
     if code == 0 {
         write_syslog(libc::LOG_NOTICE, FUNCTION, &format!("Node {described} kicked: {action}"));
     } else {
@@ -147,33 +141,30 @@ fn uses_watchdog_fencing(client: &Client, node: &str) -> bool {
     }
 }
 
+/// Does the same over a connection of its own.
+fn uses_watchdog_fencing_alone(node: &str) -> bool {
+    Connection::open().is_ok_and(|connection| uses_watchdog_fencing(&connection.client, node))
+}
+
 /// Fences a node, given by its id or its name, and waits for the end. Returns 0 or a negative errno.
-///
-/// # Safety
-/// `name` is null or a string.
 #[entry(on_panic = -libc::EPROTO)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn stonith_api_kick(node: u32, name: *const c_char, timeout: c_int, off: bool) -> c_int {
+unsafe extern "C-unwind" fn stonith_api_kick(node: u32, name: Text, timeout: c_int, off: bool) -> c_int {
     // SAFETY: openlog(3): a string that lives as long as the library
     unsafe {
         libc::openlog(c"stonith-api".as_ptr(), libc::LOG_CONS | libc::LOG_NDELAY | libc::LOG_PID, libc::LOG_DAEMON);
     };
-    // SAFETY: the caller's contract, passed on
-    let node = Node { id: node, name: unsafe { text(name) } };
+    let node = Node { id: node, name: name.owned() };
     kick(&node, timeout, if off { "off" } else { "reboot" })
 }
 
 /// Returns when a node, given by its id or its name, was last fenced successfully, or 0. If `in_progress` is set, returns the
 /// current time if the node is being fenced, and else 0.
-///
-/// # Safety
-/// `name` is null or a string.
 #[entry(on_panic = 0)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn stonith_api_time(node: u32, name: *const c_char, in_progress: bool) -> libc::time_t {
+unsafe extern "C-unwind" fn stonith_api_time(node: u32, name: Text, in_progress: bool) -> libc::time_t {
     const FUNCTION: &str = "stonith_api_time";
-    // SAFETY: the caller's contract, passed on
-    let node = Node { id: node, name: unsafe { text(name) } };
+    let node = Node { id: node, name: name.owned() };
     let described = node.describe();
     match last_fenced(&node, in_progress) {
         Ok(0) => 0,
@@ -190,35 +181,22 @@ unsafe extern "C-unwind" fn stonith_api_time(node: u32, name: *const c_char, in_
 }
 
 /// Returns whether a node fences itself by its watchdog.
-///
-/// # Safety
-/// `node` is null or a string.
 #[entry(on_panic = GFALSE, exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn stonith__watchdog_fencing_enabled_for_node(node: *const c_char) -> gboolean {
-    // SAFETY: the caller's contract, passed on
-    unsafe { stonith__watchdog_fencing_enabled_for_node_api(null_mut(), node) }
+unsafe extern "C-unwind" fn stonith__watchdog_fencing_enabled_for_node(node: Text) -> gboolean {
+    uses_watchdog_fencing_alone(&node.decoded().unwrap_or_default()).into()
 }
 
 /// Like `stonith__watchdog_fencing_enabled_for_node()`, with an existing connection. Connects it if necessary.
-///
-/// # Safety
-/// `st` is null or of this library; `node` is null or a string.
 #[entry(on_panic = GFALSE, exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn stonith__watchdog_fencing_enabled_for_node_api(
-    st: *mut Stonith,
-    node: *const c_char,
+    st: Handle<Stonith>,
+    node: Text,
 ) -> gboolean {
-    // SAFETY: the caller's contract, passed on
-    let (client, node) = unsafe { (Client::of(st), text(node).unwrap_or_default()) };
-    let result = match client {
-        // SAFETY: null
-        Some(client) if client.is_connected() || unsafe { client.connect(Some(NAME), null_mut()) }.is_ok() => {
-            uses_watchdog_fencing(&client, &node)
-        }
-        Some(_) => false,
-        None => Connection::open().is_ok_and(|connection| uses_watchdog_fencing(&connection.client, &node)),
-    };
-    if result { GTRUE } else { GFALSE }
+    let node = node.decoded().unwrap_or_default();
+    let Some(client) = st.state() else { return uses_watchdog_fencing_alone(&node).into() };
+
+    let is_connected = client.is_connected() || client.connect(Some(NAME), None).is_ok();
+    (is_connected && uses_watchdog_fencing(&client, &node)).into()
 }

@@ -1,8 +1,11 @@
 //! The structures of `crm/stonith-ng.h`.
 
-use capi_ffi::pacemaker::KeyValue;
-use std::cell::Cell;
-use std::ffi::{c_char, c_int, c_long, c_uint, c_void};
+use crate::client::Client;
+use crate::notifications::EventCallback;
+use capi_ffi::pacemaker::{ActionResult, Chain, KeyValue, Link, OwnedText};
+use capi_ffi::{Handle, In, InOut, Object, Out, Text};
+use std::ffi::{c_int, c_long, c_uint, c_void};
+use std::rc::Rc;
 
 /// `enum stonith_state`.
 pub(crate) mod state {
@@ -12,80 +15,115 @@ pub(crate) mod state {
 
 /// A callback for the result of a call.
 pub(crate) type ResultCallback = unsafe extern "C-unwind" fn(*mut Stonith, *mut CallbackData);
-/// A callback for events.
-pub(crate) type EventCallback = unsafe extern "C-unwind" fn(*mut Stonith, *mut Event);
 
 /// `stonith_t`. Created by `stonith_api_new()`, freed by `stonith_api_delete()`. Callers may change its fields.
 #[repr(C)]
 #[derive(Debug)]
 pub(crate) struct Stonith {
-    pub(crate) state: Cell<c_uint>,
+    pub(crate) state: c_uint,
     /// The number of the last call.
-    pub(crate) call_id: Cell<c_int>,
+    pub(crate) call_id: c_int,
     /// Not used.
     #[cfg(not(pacemaker_3))]
-    pub(crate) call_timeout: Cell<c_int>,
-    /// A counted reference to a `Client`.
-    pub(crate) client: *const c_void,
-    pub(crate) functions: *mut Functions,
+    call_timeout: c_int,
+    client: *const Client,
+    pub(crate) functions: Option<Box<Functions>>,
+}
+
+impl Stonith {
+    /// Creates a disconnected structure, which keeps a share of its client.
+    pub(crate) fn new(functions: Functions, client: Rc<Client>) -> Stonith {
+        Stonith {
+            state: state::DISCONNECTED,
+            call_id: 1,
+            #[cfg(not(pacemaker_3))]
+            call_timeout: 0,
+            client: Rc::into_raw(client),
+            functions: Some(Box::new(functions)),
+        }
+    }
+}
+
+// SAFETY: the private field has the share from `new` until `drop`
+unsafe impl Object for Stonith {
+    type State = Client;
+
+    fn state(&self) -> *const Client {
+        self.client
+    }
+}
+
+impl Drop for Stonith {
+    fn drop(&mut self) {
+        // SAFETY: the share from `new`
+        drop(unsafe { Rc::from_raw(self.client) });
+    }
 }
 
 /// `stonith_callback_data_t`.
 #[repr(C)]
 #[derive(Debug)]
-pub(crate) struct CallbackData {
+pub(crate) struct CallbackData<'a> {
     /// 0 or a negative errno.
     pub(crate) rc: c_int,
     pub(crate) call_id: c_int,
     pub(crate) user_data: *mut c_void,
-    /// An `ActionResult`.
-    pub(crate) result: *const c_void,
+    pub(crate) result: In<'a, ActionResult>,
 }
 
 /// `stonith_event_t`.
 #[repr(C)]
 #[derive(Debug)]
-pub(crate) struct Event {
-    pub(crate) id: *const c_char,
+pub(crate) struct Event<'a> {
+    pub(crate) id: Text<'a>,
     /// Not used.
     #[cfg(not(pacemaker_3))]
-    pub(crate) kind: *const c_char,
+    pub(crate) kind: Text<'a>,
     /// Not used.
     #[cfg(not(pacemaker_3))]
-    pub(crate) message: *const c_char,
-    pub(crate) operation: *const c_char,
+    pub(crate) message: Text<'a>,
+    pub(crate) operation: Text<'a>,
     /// 0 or a negative errno.
     pub(crate) rc: c_int,
-    pub(crate) origin: *const c_char,
-    pub(crate) target: *const c_char,
-    pub(crate) action: *const c_char,
-    pub(crate) executioner: *const c_char,
-    pub(crate) device: *const c_char,
-    pub(crate) client: *const c_char,
-    /// An `ActionResult`.
-    pub(crate) result: *const c_void,
+    pub(crate) origin: Text<'a>,
+    pub(crate) target: Text<'a>,
+    pub(crate) action: Text<'a>,
+    pub(crate) executioner: Text<'a>,
+    pub(crate) device: Text<'a>,
+    pub(crate) client: Text<'a>,
+    pub(crate) result: In<'a, ActionResult>,
 }
 
-/// `stonith_history_t`, a linked list. Its strings are null or allocated with malloc(3).
+/// `stonith_history_t`, a linked list.
 #[repr(C)]
 #[derive(Debug)]
 pub(crate) struct History {
-    pub(crate) target: *mut c_char,
-    pub(crate) action: *mut c_char,
-    pub(crate) origin: *mut c_char,
-    pub(crate) delegate: *mut c_char,
-    pub(crate) client: *mut c_char,
+    pub(crate) target: OwnedText,
+    pub(crate) action: OwnedText,
+    pub(crate) origin: OwnedText,
+    pub(crate) delegate: OwnedText,
+    pub(crate) client: OwnedText,
     /// `enum op_state`.
     pub(crate) state: c_int,
     /// Seconds since 1970.
     pub(crate) completed: libc::time_t,
-    pub(crate) next: *mut History,
+    pub(crate) next: Chain<History>,
     pub(crate) nanoseconds: c_long,
-    pub(crate) exit_reason: *mut c_char,
+    pub(crate) exit_reason: OwnedText,
 }
 
-type Text = *const c_char;
-type Plain = unsafe extern "C-unwind" fn(*mut Stonith) -> c_int;
+impl Link for History {
+    fn rest(&self) -> &Chain<History> {
+        &self.next
+    }
+
+    fn rest_mut(&mut self) -> &mut Chain<History> {
+        &mut self.next
+    }
+}
+
+type Api = Handle<Stonith>;
+type Plain = unsafe extern "C-unwind" fn(Api) -> c_int;
 
 /// `stonith_api_operations_t`. The second parameter of most functions has options of `enum stonith_call_options`. Timeouts and
 /// delays are in seconds.
@@ -93,49 +131,39 @@ type Plain = unsafe extern "C-unwind" fn(*mut Stonith) -> c_int;
 #[derive(Debug)]
 pub(crate) struct Functions {
     pub(crate) free: Plain,
-    pub(crate) connect: unsafe extern "C-unwind" fn(*mut Stonith, Text, *mut c_int) -> c_int,
+    pub(crate) connect: unsafe extern "C-unwind" fn(Api, Text, Out<c_int>) -> c_int,
     pub(crate) disconnect: Plain,
-    pub(crate) remove_device: unsafe extern "C-unwind" fn(*mut Stonith, c_int, Text) -> c_int,
-    pub(crate) register_device:
-        unsafe extern "C-unwind" fn(*mut Stonith, c_int, Text, Text, Text, *const KeyValue) -> c_int,
-    pub(crate) remove_level: unsafe extern "C-unwind" fn(*mut Stonith, c_int, Text, c_int) -> c_int,
-    pub(crate) register_level: unsafe extern "C-unwind" fn(*mut Stonith, c_int, Text, c_int, *const KeyValue) -> c_int,
-    pub(crate) metadata: unsafe extern "C-unwind" fn(*mut Stonith, c_int, Text, Text, *mut *mut c_char, c_int) -> c_int,
-    pub(crate) list_agents: unsafe extern "C-unwind" fn(*mut Stonith, c_int, Text, *mut *mut KeyValue, c_int) -> c_int,
-    pub(crate) list: unsafe extern "C-unwind" fn(*mut Stonith, c_int, Text, *mut *mut c_char, c_int) -> c_int,
-    pub(crate) monitor: unsafe extern "C-unwind" fn(*mut Stonith, c_int, Text, c_int) -> c_int,
-    pub(crate) status: unsafe extern "C-unwind" fn(*mut Stonith, c_int, Text, Text, c_int) -> c_int,
-    pub(crate) query: unsafe extern "C-unwind" fn(*mut Stonith, c_int, Text, *mut *mut KeyValue, c_int) -> c_int,
-    pub(crate) fence: unsafe extern "C-unwind" fn(*mut Stonith, c_int, Text, Text, c_int, c_int) -> c_int,
-    pub(crate) confirm: unsafe extern "C-unwind" fn(*mut Stonith, c_int, Text) -> c_int,
-    pub(crate) history: unsafe extern "C-unwind" fn(*mut Stonith, c_int, Text, *mut *mut History, c_int) -> c_int,
-    pub(crate) register_notification: unsafe extern "C-unwind" fn(*mut Stonith, Text, Option<EventCallback>) -> c_int,
-    pub(crate) remove_notification: unsafe extern "C-unwind" fn(*mut Stonith, Text) -> c_int,
-    pub(crate) register_callback: unsafe extern "C-unwind" fn(
-        *mut Stonith,
-        c_int,
-        c_int,
-        c_int,
-        *mut c_void,
-        Text,
-        Option<ResultCallback>,
-    ) -> c_int,
-    pub(crate) remove_callback: unsafe extern "C-unwind" fn(*mut Stonith, c_int, bool) -> c_int,
-    pub(crate) remove_level_full:
-        unsafe extern "C-unwind" fn(*mut Stonith, c_int, Text, Text, Text, Text, c_int) -> c_int,
+    pub(crate) remove_device: unsafe extern "C-unwind" fn(Api, c_int, Text) -> c_int,
+    pub(crate) register_device: unsafe extern "C-unwind" fn(Api, c_int, Text, Text, Text, In<KeyValue>) -> c_int,
+    pub(crate) remove_level: unsafe extern "C-unwind" fn(Api, c_int, Text, c_int) -> c_int,
+    pub(crate) register_level: unsafe extern "C-unwind" fn(Api, c_int, Text, c_int, In<KeyValue>) -> c_int,
+    pub(crate) metadata: unsafe extern "C-unwind" fn(Api, c_int, Text, Text, Out<OwnedText>, c_int) -> c_int,
+    pub(crate) list_agents: unsafe extern "C-unwind" fn(Api, c_int, Text, InOut<Chain<KeyValue>>, c_int) -> c_int,
+    pub(crate) list: unsafe extern "C-unwind" fn(Api, c_int, Text, Out<OwnedText>, c_int) -> c_int,
+    pub(crate) monitor: unsafe extern "C-unwind" fn(Api, c_int, Text, c_int) -> c_int,
+    pub(crate) status: unsafe extern "C-unwind" fn(Api, c_int, Text, Text, c_int) -> c_int,
+    pub(crate) query: unsafe extern "C-unwind" fn(Api, c_int, Text, InOut<Chain<KeyValue>>, c_int) -> c_int,
+    pub(crate) fence: unsafe extern "C-unwind" fn(Api, c_int, Text, Text, c_int, c_int) -> c_int,
+    pub(crate) confirm: unsafe extern "C-unwind" fn(Api, c_int, Text) -> c_int,
+    pub(crate) history: unsafe extern "C-unwind" fn(Api, c_int, Text, Out<Chain<History>>, c_int) -> c_int,
+    pub(crate) register_notification: unsafe extern "C-unwind" fn(Api, Text, Option<EventCallback>) -> c_int,
+    pub(crate) remove_notification: unsafe extern "C-unwind" fn(Api, Text) -> c_int,
+    pub(crate) register_callback:
+        unsafe extern "C-unwind" fn(Api, c_int, c_int, c_int, *mut c_void, Text, Option<ResultCallback>) -> c_int,
+    pub(crate) remove_callback: unsafe extern "C-unwind" fn(Api, c_int, bool) -> c_int,
+    pub(crate) remove_level_full: unsafe extern "C-unwind" fn(Api, c_int, Text, Text, Text, Text, c_int) -> c_int,
     pub(crate) register_level_full:
-        unsafe extern "C-unwind" fn(*mut Stonith, c_int, Text, Text, Text, Text, c_int, *const KeyValue) -> c_int,
+        unsafe extern "C-unwind" fn(Api, c_int, Text, Text, Text, Text, c_int, In<KeyValue>) -> c_int,
     pub(crate) validate: unsafe extern "C-unwind" fn(
-        *mut Stonith,
+        Api,
         c_int,
         Text,
         Text,
         Text,
-        *const KeyValue,
+        In<KeyValue>,
         c_int,
-        *mut *mut c_char,
-        *mut *mut c_char,
+        Out<OwnedText>,
+        Out<OwnedText>,
     ) -> c_int,
-    pub(crate) fence_with_delay:
-        unsafe extern "C-unwind" fn(*mut Stonith, c_int, Text, Text, c_int, c_int, c_int) -> c_int,
+    pub(crate) fence_with_delay: unsafe extern "C-unwind" fn(Api, c_int, Text, Text, c_int, c_int, c_int) -> c_int,
 }

@@ -5,22 +5,36 @@
 use crate::action::Action;
 use crate::agents::Namespace;
 use crate::client::EINVAL;
-use crate::lists::pairs;
 use crate::metadata::{self, TIMEOUT};
 use crate::results::legacy_code_of_agent;
 use crate::types::Stonith;
-use capi_ffi::pacemaker::{KeyValue, entry, free, log, malloc_text, text};
-use capi_ffi::set;
+use capi_ffi::pacemaker::{KeyValue, OwnedText, entry, log};
+use capi_ffi::{Handle, In, Out, Text, write_optional};
 use core_agents::{FenceAction, HOST_ARGUMENT, NO_HOST_ARGUMENT, SECRET, is_pacemaker_parameter};
 use core_types::{Change, text::from_vec};
 use std::collections::BTreeMap;
-use std::ffi::{CStr, c_char, c_int};
-use std::ptr::null_mut;
+use std::ffi::{CStr, c_int};
 use std::time::Instant;
 
 const FUNCTION: &CStr = c"stonith_api_validate";
 /// The target for agents that require one. Validation does not depend on it.
 const TARGET: &str = "node1";
+
+/// The result of a validation.
+#[derive(Default)]
+struct Validation {
+    /// 0 or a negative code.
+    code: c_int,
+    stdout: OwnedText,
+    stderr: OwnedText,
+}
+
+impl Validation {
+    /// Returns a failure without output.
+    fn failed(code: c_int) -> Validation {
+        Validation { code, ..Validation::default() }
+    }
+}
 
 /// Replaces placeholders by the secrets of a resource. A missing secret is logged.
 fn insert_secrets(resource: &str, parameters: &mut BTreeMap<String, String>) {
@@ -35,8 +49,7 @@ fn insert_secrets(resource: &str, parameters: &mut BTreeMap<String, String>) {
 }
 
 /// Runs a fence agent's `validate-all` action, usually after its `metadata` action; `timeout` covers both, in seconds.
-/// Returns 0 or a negative code, and standard output and standard error, which the caller frees.
-fn run_validate_all(agent: &str, device: &BTreeMap<String, String>, timeout: c_int) -> (c_int, [*mut c_char; 2]) {
+fn run_validate_all(agent: &str, device: &BTreeMap<String, String>, timeout: c_int) -> Validation {
     let begin = Instant::now();
     let is_guessed = !pacemaker_client::nearest_release().has(Change::NoDefaultHostArgument);
     let default = if is_guessed { "port" } else { NO_HOST_ARGUMENT };
@@ -45,55 +58,49 @@ fn run_validate_all(agent: &str, device: &BTreeMap<String, String>, timeout: c_i
     } else {
         match metadata::program_metadata(agent, timeout).map(|metadata| metadata::describe(&metadata)) {
             Ok(known) if known.has_parameter(known.host_argument()) => known.host_argument(),
-            Err(code) if code == -libc::ETIME => return (code, [null_mut(); 2]),
+            Err(code) if code == -libc::ETIME => return Validation::failed(code),
             _ => default,
         }
     };
     let passed = c_int::try_from(begin.elapsed().as_secs()).unwrap_or(c_int::MAX);
     if passed >= timeout {
-        return (-libc::ETIME, [null_mut(); 2]);
+        return Validation::failed(-libc::ETIME);
     }
     let action = FenceAction { agent, action: "validate-all", target: Some(TARGET), node_id: None, host_argument };
     let parameters = action.parameters(device, &BTreeMap::new(), &BTreeMap::new());
-    let mut action = Action::new(agent, "validate-all", parameters, timeout - passed);
-    action.run();
-    // SAFETY: the action's own result
-    (unsafe { legacy_code_of_agent(action.result()) }, action.take_output())
+
+    let result = Action::new(agent, "validate-all", parameters, timeout - passed).run();
+    Validation { code: legacy_code_of_agent(&result), stdout: result.stdout, stderr: result.stderr }
 }
 
 /// Validates a device's parameters with its agent on this host, synchronously. The caller frees both outputs.
 /// Returns 0 or a negative code, such as `-EOPNOTSUPP` for a Linux-HA plugin.
-///
-/// # Safety
-/// The texts are null or strings; `params` is null or a list. `output` and `error_output` are null or valid for a write.
 #[entry(on_panic = EINVAL)]
 pub(crate) unsafe extern "C-unwind" fn validate(
-    _st: *mut Stonith,
+    _st: Handle<Stonith>,
     _options: c_int,
-    resource: *const c_char,
-    namespace: *const c_char,
-    agent: *const c_char,
-    params: *const KeyValue,
+    resource: Text,
+    namespace: Text,
+    agent: Text,
+    params: In<KeyValue>,
     timeout: c_int,
-    output: *mut *mut c_char,
-    error_output: *mut *mut c_char,
+    output: Out<OwnedText>,
+    error_output: Out<OwnedText>,
 ) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    let [resource, namespace, agent] = [resource, namespace, agent].map(|each| unsafe { text(each) });
-    let Some(agent) = agent else { return EINVAL };
-    // SAFETY: the same
-    let given = unsafe { pairs(params) };
-    let mut device: BTreeMap<String, String> = given.filter_map(|(name, value)| Some((name?, value?))).collect();
+    let Some(agent) = agent.decoded() else { return EINVAL };
+    let given = KeyValue::pairs(params).map(|(name, value)| (name.into_owned(), value.into_owned()));
+    let mut device: BTreeMap<String, String> = given.collect();
     device.retain(|name, _| name == HOST_ARGUMENT || !is_pacemaker_parameter(name));
-    if let Some(resource) = resource {
+    if let Some(resource) = resource.decoded() {
         insert_secrets(&resource, &mut device);
     }
-    let namespace = Namespace::for_running(&agent, namespace.as_deref());
-    let (code, texts) = match namespace {
+
+    let namespace = Namespace::for_running(&agent, namespace.decoded().as_deref());
+    let validation = match namespace {
         Namespace::Program => run_validate_all(&agent, &device, if timeout > 0 { timeout } else { TIMEOUT }),
         Namespace::Plugin => {
             log!(Error, FUNCTION, "Cannot validate Linux-HA fence agents");
-            (-libc::EOPNOTSUPP, [null_mut(); 2])
+            Validation::failed(-libc::EOPNOTSUPP)
         }
         _ => {
             let (code, reason) = if namespace == Namespace::Invalid {
@@ -102,12 +109,11 @@ pub(crate) unsafe extern "C-unwind" fn validate(
                 (-libc::EOPNOTSUPP, format!("Agent {agent} does not support validation"))
             };
             log!(Error, FUNCTION, "{reason}");
-            (code, [null_mut(), malloc_text(&reason)])
+            Validation { stderr: reason.as_str().into(), ..Validation::failed(code) }
         }
     };
-    for (place, text) in [output, error_output].into_iter().zip(texts) {
-        // SAFETY: null or valid for a write, by the caller's contract; a text that nothing else owns
-        unsafe { if place.is_null() { free(text) } else { set(place, text) } };
-    }
-    code
+
+    write_optional(output, validation.stdout);
+    write_optional(error_output, validation.stderr);
+    validation.code
 }
