@@ -46,7 +46,7 @@ pub fn retry_while_busy<T>(attempts: u32, mut call: impl FnMut() -> Result<T, Cs
 fn connect_to_map(log: Log<'_>) -> Option<Cmap<()>> {
     const FUNCTION: &str = "pcmk__corosync_name";
     let map = retry_while_busy(NAME_ATTEMPTS, Cmap::<()>::connect).map_err(|error| {
-        let text = format!("Could not connect to Cluster Configuration Database API, error {error}");
+        let text = format!("Could not connect to Cluster Configuration Database API, error {}", error.name());
         log(LogLine::new(Level::Warning, FUNCTION, text));
     });
     let is_authentic = |map: &Cmap<()>| map.connection().is_served_by_root();

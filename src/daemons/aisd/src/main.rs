@@ -54,7 +54,7 @@ enum Failure {
     PidFile,
     #[error("Cannot listen on {SOCKET}: {0}")]
     Listen(std::io::Error),
-    #[error("No connection to corosync ({0}); start corosync, and then aisd")]
+    #[error("No connection to corosync ({}); start corosync, and then aisd", .0.name())]
     Corosync(#[from] CsError),
     #[error("Cannot start a thread: {0}")]
     Thread(std::io::Error),

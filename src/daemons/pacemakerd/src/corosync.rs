@@ -55,7 +55,7 @@ pub(crate) async fn read_settings(logger: &Logger) -> Option<bool> {
     let map = match retry(Cmap::connect).await {
         Ok(map) => map,
         Err(error) => {
-            let text = format!("Could not connect to Corosync CMAP: {error} | rc={}", error as i32);
+            let text = format!("Could not connect to Corosync CMAP: {} | rc={}", error.name(), error as i32);
             logger.log(Level::Critical, FUNCTION, &text);
             return None;
         }
@@ -67,7 +67,7 @@ pub(crate) async fn read_settings(logger: &Logger) -> Option<bool> {
     match sys_os::group_id(GROUP).ok().flatten() {
         Some(group) => {
             if let Err(error) = map.set_value(&format!("uidgid.gid.{group}"), &Value::U8(1)) {
-                let text = format!("Could not authorize group with Corosync: {error} | group={group}");
+                let text = format!("Could not authorize group with Corosync: {} | group={group}", error.name());
                 logger.log(Level::Warning, FUNCTION, &text);
             }
         }
@@ -96,7 +96,7 @@ fn connect() -> Result<Arc<Cfg>, CsError> {
 pub(crate) async fn track_shutdown_requests(logger: &Logger) -> Option<Arc<Cfg>> {
     let connected = retry(connect).await;
     let report = |error: &CsError| {
-        let text = format!("Could not connect to Corosync CFG: {error} | rc={}", *error as i32);
+        let text = format!("Could not connect to Corosync CFG: {} | rc={}", error.name(), *error as i32);
         logger.log(Level::Critical, "cluster_connect_cfg", &text);
     };
     connected.inspect_err(report).ok()

@@ -65,7 +65,7 @@ pub(crate) trait Explain<T> {
 
 impl<T> Explain<T> for Result<T, CsError> {
     fn or_named(self, text: impl Display) -> Outcome<T> {
-        self.map_err(|error| Failure::new(format_args!("{text} {error}")))
+        self.map_err(|error| Failure::new(format_args!("{text} {}", error.name())))
     }
 
     fn or_numbered(self, text: impl Display) -> Outcome<T> {

@@ -12,42 +12,7 @@ fn error_text(error: c_int) -> &'static CStr {
         Ok(()) => c"success",
         // `check` returns CS_ERR_LIBRARY for an unknown number
         Err(CsError::Library) if error != CsError::Library as c_int => c"unknown error",
-        Err(known) => name_of(known),
-    }
-}
-
-/// Returns the name of the error's C constant.
-fn name_of(error: CsError) -> &'static CStr {
-    match error {
-        CsError::Library => c"CS_ERR_LIBRARY",
-        CsError::Version => c"CS_ERR_VERSION",
-        CsError::Init => c"CS_ERR_INIT",
-        CsError::Timeout => c"CS_ERR_TIMEOUT",
-        CsError::TryAgain => c"CS_ERR_TRY_AGAIN",
-        CsError::InvalidParam => c"CS_ERR_INVALID_PARAM",
-        CsError::NoMemory => c"CS_ERR_NO_MEMORY",
-        CsError::BadHandle => c"CS_ERR_BAD_HANDLE",
-        CsError::Busy => c"CS_ERR_BUSY",
-        CsError::Access => c"CS_ERR_ACCESS",
-        CsError::NotExist => c"CS_ERR_NOT_EXIST",
-        CsError::NameTooLong => c"CS_ERR_NAME_TOO_LONG",
-        CsError::Exist => c"CS_ERR_EXIST",
-        CsError::NoSpace => c"CS_ERR_NO_SPACE",
-        CsError::Interrupt => c"CS_ERR_INTERRUPT",
-        CsError::NameNotFound => c"CS_ERR_NAME_NOT_FOUND",
-        CsError::NoResources => c"CS_ERR_NO_RESOURCES",
-        CsError::NotSupported => c"CS_ERR_NOT_SUPPORTED",
-        CsError::BadOperation => c"CS_ERR_BAD_OPERATION",
-        CsError::FailedOperation => c"CS_ERR_FAILED_OPERATION",
-        CsError::MessageError => c"CS_ERR_MESSAGE_ERROR",
-        CsError::QueueFull => c"CS_ERR_QUEUE_FULL",
-        CsError::QueueNotAvailable => c"CS_ERR_QUEUE_NOT_AVAILABLE",
-        CsError::BadFlags => c"CS_ERR_BAD_FLAGS",
-        CsError::TooBig => c"CS_ERR_TOO_BIG",
-        CsError::NoSections => c"CS_ERR_NO_SECTIONS",
-        CsError::ContextNotFound => c"CS_ERR_CONTEXT_NOT_FOUND",
-        CsError::TooManyGroups => c"CS_ERR_TOO_MANY_GROUPS",
-        CsError::Security => c"CS_ERR_SECURITY",
+        Err(known) => known.c_name(),
     }
 }
 

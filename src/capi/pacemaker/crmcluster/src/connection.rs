@@ -164,7 +164,7 @@ unsafe extern "C-unwind" fn on_readable(serial: gpointer) -> c_int {
     match (current(), CsError::check(result)) {
         // a callback has disconnected, which has ended the source
         (None, _) => return 0,
-        (_, Err(error)) => log!(Error, c"pcmk_cpg_dispatch", "Connection to the CPG API failed: {error}"),
+        (_, Err(error)) => log!(Error, c"pcmk_cpg_dispatch", "Connection to the CPG API failed: {}", error.name()),
         (Some(Connection { is_evicted: true, .. }), _) => {
             log!(Error, c"pcmk_cpg_dispatch", "Evicted from CPG membership");
         }

@@ -20,7 +20,7 @@ impl Cpg {
         let mut handle = 0;
         let initialize = || CsError::check(foreign::cpg_initialize(&mut handle, &callbacks));
         if let Err(error) = retry_while_busy(attempts, initialize) {
-            log!(Error, c"cluster_connect_cpg", "Could not connect to the CPG API: {error}");
+            log!(Error, c"cluster_connect_cpg", "Could not connect to the CPG API: {}", error.name());
             return None;
         }
         let mut cpg = Cpg { handle, fd: -1 };

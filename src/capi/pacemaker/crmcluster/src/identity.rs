@@ -27,7 +27,7 @@ pub(crate) fn log_line(line: LogLine) {
 fn ask_local_node(handle: Handle) -> Option<u32> {
     let mut node = 0;
     if let Err(error) = retry_while_busy(NAME_ATTEMPTS, || CsError::check(foreign::cpg_local_get(handle, &mut node))) {
-        log!(Error, c"get_local_nodeid", "Could not get local node id from the CPG API: {error}");
+        log!(Error, c"get_local_nodeid", "Could not get local node id from the CPG API: {}", error.name());
     }
     (node != 0).then_some(node)
 }

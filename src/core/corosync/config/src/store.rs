@@ -3,6 +3,7 @@
 use crate::error::message_or_fallback;
 use crate::map::{Map, Type, Value};
 use crate::number;
+use core_types::CsError;
 
 /// Maximum size of an error message in bytes, with its NUL.
 const ERROR_SIZE: usize = 256;
@@ -10,7 +11,7 @@ const UNFORMATTED: &str = "Can't format parser error message";
 
 /// Sets a key. The error is the message for the user.
 pub(crate) fn store(map: &mut Map, key: &str, value: impl Into<Value>) -> Result<(), String> {
-    let failed = |error| format!("Can't store key \"{key}\" into icmap, returned error is {error}");
+    let failed = |error: CsError| format!("Can't store key \"{key}\" into icmap, returned error is {}", error.name());
     map.set(key, value).map_err(|error| message_or_fallback(failed(error), ERROR_SIZE, UNFORMATTED))
 }
 

@@ -63,7 +63,7 @@ impl Cluster {
         }
         const FUNCTION: &str = "cluster_connect_cpg";
         let failed = |error: CsError| {
-            logger.log(Level::Error, FUNCTION, &format!("Could not connect to the CPG API: {error}"));
+            logger.log(Level::Error, FUNCTION, &format!("Could not connect to the CPG API: {}", error.name()));
         };
         let cpg = retry_while_busy(ATTEMPTS, Cpg::connect).map_err(failed).ok()?;
         // another user may have taken corosync's socket
@@ -199,7 +199,7 @@ impl Cluster {
                 }
                 Ok(()) => {}
                 Err(error) => {
-                    let reason = if error == CsError::Library { "Library error (2)" } else { &error.to_string() };
+                    let reason = if error == CsError::Library { "Library error (2)" } else { error.name() };
                     self.logger.log(Level::Error, FUNCTION, &format!("Connection to the CPG API failed: {reason}"));
                     return ReadResult::Lost;
                 }

@@ -104,7 +104,7 @@ fn shut_down(is_forced: bool, output: &mut Output) -> Outcome {
 fn kill(node: NonZeroU32, output: &mut Output) -> Outcome {
     output.line(format_args!("Killing node {node}"));
     let killed = connect()?.kill_node(node.get(), b"Killed by corosync-cfgtool");
-    killed.map_err(|error| Failure::new(format_args!("Could not kill node (error = {error})")))
+    killed.map_err(|error| Failure::new(format_args!("Could not kill node (error = {})", error.name())))
 }
 
 impl Tool for Arguments {

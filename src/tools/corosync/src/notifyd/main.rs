@@ -64,7 +64,7 @@ fn run(arguments: Arguments, log: &Log) -> Result<Infallible, String> {
     exit_on_signals().map_err(|error| format!("Cannot handle signals: {error}"))?;
 
     let (local, events) = watch::start(!arguments.numeric)
-        .map_err(|error| format!("Cannot connect to corosync: {error}. Check that it is running."))?;
+        .map_err(|error| format!("Cannot connect to corosync: {}. Check that it is running.", error.name()))?;
     let mut signals = arguments.dbus.then(Signals::default);
     let mut traps = arguments.manager.map(|manager| Traps::new(manager, arguments.community.unwrap_or_default()));
     sys_os::notify_ready();
