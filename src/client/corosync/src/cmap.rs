@@ -256,6 +256,9 @@ impl<T: Clone> Cmap<T> {
                 Err(end) => break end,
             }
         };
+
+        // Even a cancelled async call must end its iteration, which the daemon would keep as long as the connection.
+        sys_qb::Worker::commit();
         self.iter_finalize(iteration)?;
         if end == CsError::NoSections { Ok(keys) } else { Err(end) }
     }

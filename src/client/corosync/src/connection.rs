@@ -6,7 +6,7 @@ use core_types::mar::ResponseHeader;
 use std::os::fd::{AsFd, BorrowedFd, RawFd};
 use std::time::Instant;
 use sys_lock::{Lock, Turns};
-use sys_qb::Client;
+use sys_qb::{Client, Errno};
 use zerocopy::{FromBytes, IntoBytes};
 
 /// Largest request, in bytes (`IPC_REQUEST_SIZE`).
@@ -17,7 +17,7 @@ pub const EVENT_MAX: usize = 8192 * 128;
 /// A connection to a service of the local daemon. It is readable when there are events.
 pub struct Connection {
     pub(crate) client: Client,
-    /// Room for an event, between calls of [`Connection::with_buffer`].
+    /// Room for an event, between calls of [`Connection::lend_buffer`].
     buffer: Lock<Vec<u8>>,
     /// See [`Connection::read_in_turn`].
     readers: Turns,
@@ -99,10 +99,7 @@ impl Connection {
 
     /// Copies the next event into `room` if it has arrived, and returns its length.
     fn next_event(&self, room: &mut [u8]) -> Result<Option<usize>, CsError> {
-        match self.client.event(room, 0).map_err(|errno| CsError::from_errno(errno as i32)) {
-            Err(CsError::TryAgain) => Ok(None),
-            length => length.map(Some),
-        }
+        length_if_any(self.client.event(room, 0))
     }
 
     /// Decodes the next event if it has arrived.
@@ -145,17 +142,48 @@ impl Connection {
         })
     }
 
-    /// Lends `read` a buffer for events, and then reads the notifications of those that it has received. No lock is held meanwhile.
+    /// Passes the messages that have arrived to `decode`, until it returns an event. Never waits, not even for a frozen daemon.
+    #[cfg(feature = "tokio")]
+    pub(crate) fn read_arrived<T>(
+        &self,
+        mut decode: impl FnMut(&mut [u8]) -> Result<Option<T>, CsError>,
+    ) -> Result<Option<T>, CsError> {
+        let _turn = self.readers.take();
+        self.lend_buffer(|room| {
+            while let Some(length) = length_if_any(self.client.try_event(room))? {
+                if let Some(event) = decode(&mut room[..length])? {
+                    return Ok(Some(event));
+                }
+            }
+            Ok(None)
+        })
+    }
+
+    /// Lends `read` a buffer for events, and then reads the notifications of those that it has received.
     pub(crate) fn with_buffer<T>(&self, read: impl FnOnce(&mut [u8]) -> Result<T, CsError>) -> Result<T, CsError> {
+        let result = self.lend_buffer(read);
+        // the next call reports a lost connection
+        let _ignored = self.client.drain_notifications();
+        result
+    }
+
+    /// Lends `read` a buffer for events. No lock is held meanwhile.
+    fn lend_buffer<T>(&self, read: impl FnOnce(&mut [u8]) -> Result<T, CsError>) -> Result<T, CsError> {
         let mut room = std::mem::take(&mut *self.buffer.lock());
         room.try_reserve_exact(EVENT_MAX - room.len()).map_err(|_| CsError::NoMemory)?;
         room.resize(EVENT_MAX, 0);
 
         let result = read(&mut room);
-        // the next call reports a lost connection
-        let _ignored = self.client.drain_notifications();
         *self.buffer.lock() = room;
         result
+    }
+}
+
+/// Converts the result of an attempt to receive an event. `None` if there was none.
+fn length_if_any(received: Result<usize, Errno>) -> Result<Option<usize>, CsError> {
+    match received.map_err(|errno| CsError::from_errno(errno as i32)) {
+        Err(CsError::TryAgain) => Ok(None),
+        length => length.map(Some),
     }
 }
 

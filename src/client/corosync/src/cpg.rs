@@ -3,6 +3,7 @@
 //! Counterpart: `lib/cpg.c` (3.1.7). The [crate's page](crate) has an example.
 
 use crate::connection::{decode, id_of, split, split_list};
+use crate::retry::RETRY_DELAY;
 use crate::{Connection, EVENT_MAX, EventSource, REQUEST_MAX, retry};
 use core_corosync_messages::cpg::ipc::*;
 use core_corosync_messages::cpg::{SERVICE, partial};
@@ -13,7 +14,7 @@ use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::sleep;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use sys_lock::{Guard, Lock, Turns};
 use zerocopy::IntoBytes;
 
@@ -32,6 +33,9 @@ const ASSEMBLIES_MAX: usize = 4096;
 /// Number of retries for a fragment that the daemon can't accept yet, and the delay between them.
 const FRAGMENT_RETRIES: u32 = 100;
 const FRAGMENT_RETRY_DELAY: Duration = Duration::from_millis(10);
+
+/// Time for which a join waits for a leave with upstream's daemon, where that of the same connection never ends.
+const UPSTREAM_LEAVE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A connection to the cpg service.
 pub struct Cpg {
@@ -139,29 +143,39 @@ impl Cpg {
 
     /// Joins a group. A connection can be in one group, and a process can be in a group only once.
     ///
-    /// Retries without a limit while the daemon reports that the connection is still leaving a group.
-    /// With the reference's daemon this never ends, because it never lets a connection join again.
+    /// Waits while the connection or the process is still leaving a group.
+    ///
+    /// # Errors
+    /// [`CsError::Busy`] after 5 seconds of that with upstream's daemon, which never lets a connection join again. Use a new one.
     pub fn join(&self, group: GroupName) -> Result<(), CsError> {
+        let timeout = if self.connection.client.is_systole() { Duration::MAX } else { UPSTREAM_LEAVE_TIMEOUT };
+
         // another thread may get the join's event, and send, before this call returns
         let had_group = self.has_group.swap(true, Ordering::SeqCst);
-        self.retry_while_busy(JoinRequest::new(group, std::process::id(), self.flags).as_bytes())
+        self.retry_while_busy(JoinRequest::new(group, std::process::id(), self.flags).as_bytes(), timeout)
             .inspect_err(|_| self.has_group.store(had_group, Ordering::SeqCst))
     }
 
     /// Leaves a group. Waits for a pending join.
     pub fn leave(&self, group: GroupName) -> Result<(), CsError> {
-        self.retry_while_busy(LeaveRequest::new(group, std::process::id()).as_bytes())?;
+        self.retry_while_busy(LeaveRequest::new(group, std::process::id()).as_bytes(), Duration::MAX)?;
         self.has_group.store(false, Ordering::SeqCst);
         Ok(())
     }
 
-    /// Repeats a request, without a pause or a limit, until the daemon's result is not `CS_ERR_BUSY`. Returns that
-    /// result.
-    fn retry_while_busy(&self, request: &[u8]) -> Result<(), CsError> {
+    /// Repeats a request for at most `timeout`, until the daemon's result is not `CS_ERR_BUSY`. Returns the last result.
+    fn retry_while_busy(&self, request: &[u8], timeout: Duration) -> Result<(), CsError> {
+        let start = Instant::now();
         loop {
-            match self.connection.try_command(&[request])? {
-                Err(CsError::Busy) => {}
-                result => return result,
+            let result = self.connection.try_command(&[request])?;
+            let waited = start.elapsed();
+            if result != Err(CsError::Busy) || waited >= timeout {
+                return result;
+            }
+
+            // A join or leave mostly takes one round of the token, which is shorter than a pause.
+            if waited >= RETRY_DELAY {
+                sleep(RETRY_DELAY);
             }
         }
     }
@@ -187,6 +201,18 @@ impl Cpg {
     /// Like [`Cpg::send`], but returns `CS_ERR_TRY_AGAIN` if the daemon has no room.
     pub fn try_send(&self, message: &[u8]) -> Result<(), CsError> {
         self.mcast(AGREED, &[message])
+    }
+
+    /// Like [`Cpg::try_send`], for an event loop: also returns `CS_ERR_TRY_AGAIN` for a message that would have to wait.
+    #[cfg(feature = "tokio")]
+    pub(crate) fn send_without_waiting(&self, message: &[u8]) -> Result<(), CsError> {
+        // Fragments have replies, and so has the request that finds the right error for a client without a group.
+        let awaits_reply = message.len() > ATOMIC_MAX || !self.has_group.load(Ordering::SeqCst);
+        if awaits_reply || self.connection.client.may_block_on_send() {
+            return Err(CsError::TryAgain);
+        }
+
+        self.try_send(message)
     }
 
     /// Multicasts a message to the group, as `cpg_mcast_joined` does. `pieces` are the buffers that it consists of. Does not wait for a reply

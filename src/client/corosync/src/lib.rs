@@ -25,10 +25,10 @@
 //!
 //! Each client is one connection, which ends when the client is dropped. Its calls block and start no threads. Threads may share
 //! a client, for requests and for [events](EventSource). The feature `tokio` adds the module `tokio`, which drives the
-//! same clients from async code. Systole's C libraries are built on these clients, too.
+//! same clients from async code, where each call can be cancelled.
 //!
 //! # Errors
-//! Errors are those of Corosync's C libraries. Every program must expect these:
+//! Errors have the names and numbers of Corosync's C libraries, and their texts say what to do. Every program must expect these:
 //!
 //! | error | meaning |
 //! |---|---|
@@ -51,8 +51,14 @@ mod retry;
 pub mod tokio;
 pub mod votequorum;
 
-pub use connection::{Connection, EVENT_MAX, REQUEST_MAX};
+pub use connection::Connection;
 pub use core_types::{CsError, NodeId, RingId};
-pub use dispatch::Dispatch;
 pub use events::{EventSource, Events};
 pub use retry::retry;
+
+// For the C libraries, which bring their own buffers and have modes of dispatch.
+#[doc(hidden)]
+pub use {
+    connection::{EVENT_MAX, REQUEST_MAX},
+    dispatch::Dispatch,
+};

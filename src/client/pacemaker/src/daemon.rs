@@ -23,6 +23,17 @@ pub(crate) fn parse(text: String) -> Result<Document, Error> {
     Document::parse_owned(text, Limits::default()).map_err(Error::invalid)
 }
 
+/// Connects as [`crate::connect`] does, within `timeout`. Tries again while the daemon has too many waiting connections.
+pub(crate) fn connect_patiently(service: &str, least: usize, timeout: Duration) -> Result<Client, ConnectError> {
+    let deadline = Instant::now() + timeout;
+    loop {
+        match connect_until(service, least, Some(deadline)) {
+            Err(ConnectError::System(Errno::EAGAIN)) if Instant::now() < deadline => thread::sleep(RETRY_DELAY),
+            connected => return connected,
+        }
+    }
+}
+
 /// A connection to a daemon.
 #[derive(Debug)]
 pub struct Daemon {
@@ -47,21 +58,8 @@ impl Daemon {
     /// # Errors
     /// As [`Daemon::connect`].
     pub fn connect_within(service: &str, least: usize, timeout: Duration) -> Result<Daemon, Error> {
-        let deadline = Instant::now() + timeout;
-        loop {
-            match connect_until(service, least, Some(deadline)) {
-                Ok(client) => {
-                    return Ok(Daemon {
-                        buffer: vec![0; client.max_message()],
-                        client,
-                        last_id: CallId::NONE,
-                        timeout,
-                    });
-                }
-                Err(ConnectError::System(Errno::EAGAIN)) if Instant::now() < deadline => thread::sleep(RETRY_DELAY),
-                Err(error) => return Err(error.into()),
-            }
-        }
+        let client = connect_patiently(service, least, timeout)?;
+        Ok(Daemon { buffer: vec![0; client.max_message()], client, last_id: CallId::NONE, timeout })
     }
 
     /// Sends a request that has no reply.

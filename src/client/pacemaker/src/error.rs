@@ -24,30 +24,51 @@ pub enum ConnectError {
     },
 }
 
+impl ConnectError {
+    /// Returns the reason with what to do about it. `Display` has upstream's words, for the C libraries and the tools.
+    fn explain(self) -> String {
+        let text = match self {
+            ConnectError::System(Errno::ECONNREFUSED | Errno::ENOENT) => {
+                "the daemon does not run on this host; start Pacemaker, or wait until it has started"
+            }
+            ConnectError::System(Errno::EACCES | Errno::EPERM) => {
+                "permission denied; run as root, or as a user in the group haclient"
+            }
+            ConnectError::System(Errno::ETIMEDOUT | Errno::EAGAIN) => "the daemon does not answer; see its log",
+            ConnectError::System(Errno::ENOTCONN) => "the daemon has closed the connection; see its log",
+            ConnectError::System(errno) => errno.desc(),
+            ConnectError::Foreign { .. } => {
+                return format!("another program has taken the daemon's socket: its {self}");
+            }
+        };
+        text.to_owned()
+    }
+}
+
 /// A failure to talk to a daemon. What a daemon refuses is an error of that daemon's module.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
     /// A local daemon does not run, or refuses this user.
-    #[error("cannot connect: {0}")]
+    #[error("cannot connect: {}", .0.explain())]
     Connect(#[from] ConnectError),
     /// The connection has ended.
-    #[error("the connection has ended")]
+    #[error("the connection has ended: check that the daemon runs, and connect again")]
     Disconnected,
     /// The reply has not arrived in time. The daemon may still carry out the request.
-    #[error("no reply in time")]
+    #[error("no reply in time: the daemon may still carry out the request, so check before you repeat it")]
     TimedOut,
     /// The request exceeds the IPC buffer, and was not sent.
-    #[error(transparent)]
+    #[error("the request is too long: split it, or raise PCMK_ipc_buffer")]
     TooLong(#[from] EncodeError),
     /// The request was not sent. `EAGAIN` means that the daemon has had no room for it in time.
-    #[error("cannot send: {}", .0.desc())]
+    #[error("cannot send: {}", explain_unsent(*.0))]
     Unsent(Errno),
     /// The daemon has sent something that its protocol does not allow.
     #[error("invalid message: {0}")]
     Invalid(String),
     /// Too many calls are open, or too many events were not fetched.
-    #[error("too many calls or events are waiting")]
+    #[error("too many calls or events are waiting: read the events more often")]
     Busy,
 }
 
@@ -60,6 +81,13 @@ impl Error {
     /// Converts the errno of a failure to send.
     pub(crate) fn unsent(errno: Errno) -> Error {
         if errno == Errno::ENOTCONN { Error::Disconnected } else { Error::Unsent(errno) }
+    }
+}
+
+fn explain_unsent(errno: Errno) -> &'static str {
+    match errno {
+        Errno::EAGAIN => "the daemon is not reading its requests; this one has had no effect, so try again later",
+        _ => errno.desc(),
     }
 }
 
@@ -107,7 +135,7 @@ impl From<Error> for RequestError {
             Error::TimedOut => Errno::ETIMEDOUT.into(),
             Error::TooLong(cause) => RequestError::because(Errno::EMSGSIZE, cause),
             Error::Invalid(cause) => RequestError::because(Errno::EPROTO, cause),
-            Error::Busy => RequestError::because(Errno::ENOBUFS, error),
+            Error::Busy => RequestError::because(Errno::ENOBUFS, "too many calls or events are waiting"),
         }
     }
 }

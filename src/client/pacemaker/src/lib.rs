@@ -31,21 +31,20 @@
 //! }
 //! ```
 //!
-//! # Other items and features
-//! The other items are what those clients, Systole's tools and its C libraries are built on: transports, the host's release,
-//! and the key for connections to remote nodes.
-//! [`session`] explains how a daemon's protocol is kept apart from the drivers that move its messages.
+//! # Async
+//! The requests of an `AsyncClient` keep their order, and each one can be cancelled. The module `tokio` has the details.
 //!
+//! # Features
 //! | feature | adds |
 //! |---|---|
-//! | `tokio` | the async clients, with their driver and transports |
+//! | `tokio` | the async clients |
 //! | `tls` | encrypted connections to other hosts; building it needs the headers of GnuTLS, and libclang |
-//!
-//! Counterpart: `crm_ipc_connect()` in `lib/common/ipc_client.c` and `cib__signon_query()` in `lib/cib/cib_utils.c` (2.1.5).
 #![forbid(unsafe_code)]
 
+#[doc(hidden)]
 pub mod blocking;
 pub mod cib;
+#[doc(hidden)]
 pub mod cluster;
 mod daemon;
 mod error;
@@ -57,6 +56,7 @@ mod remote;
 mod remote_key;
 mod request;
 pub mod session;
+#[doc(hidden)]
 pub mod settings;
 mod stream;
 #[cfg(feature = "tokio")]
@@ -64,16 +64,23 @@ pub mod tokio;
 
 pub use core_messages::results::Code;
 pub use core_xml as xml;
-pub use daemon::Daemon;
-pub use error::{ConnectError, Error, RequestError};
-pub use release::{RELEASE_VARIABLE, ReleaseError, find_release, nearest_release};
-pub use remote::{Connect, Log, Remote, RemoteError, connect_tcp};
-pub use remote_key::{KeyLocation, find_key, key_locations, read_key};
-pub use request::{
-    CALL_TIMEOUT, CIB_BUFFER_MIN, ReplyError, encode_request, message_text, receive_reply, send_request,
-};
+pub use error::{ConnectError, Error};
+pub use remote::{Log, Remote, RemoteError};
+pub use remote_key::find_key;
+pub use request::CALL_TIMEOUT;
 pub use session::CallId;
 pub use stream::Security;
+
+// What Systole's daemons, tools and C libraries are built on.
+#[doc(hidden)]
+pub use {
+    daemon::Daemon,
+    error::RequestError,
+    release::{RELEASE_VARIABLE, ReleaseError, find_release, nearest_release},
+    remote::{Connect, connect_tcp},
+    remote_key::{KeyLocation, key_locations, read_key},
+    request::{CIB_BUFFER_MIN, ReplyError, encode_request, message_text, receive_reply, send_request},
+};
 
 use core_ipc::buffer_size;
 use core_messages::{DAEMON_GROUP, DAEMON_USER};
@@ -84,8 +91,11 @@ use sys_qb::Client;
 /// Connects to a daemon's IPC socket, and checks that it runs as root, or as the cluster's user or group. Messages may
 /// have `least` bytes, or more if `PCMK_ipc_buffer` allows it.
 ///
+/// Counterpart: `crm_ipc_connect()` in `lib/common/ipc_client.c` (2.1.5).
+///
 /// # Errors
 /// See [`ConnectError`].
+#[doc(hidden)]
 pub fn connect(service: &str, least: usize) -> Result<Client, ConnectError> {
     connect_until(service, least, None)
 }
@@ -102,12 +112,14 @@ fn connect_until(service: &str, least: usize, deadline: Option<Instant>) -> Resu
 }
 
 /// Returns the size of IPC buffers in bytes that `PCMK_ipc_buffer` sets.
+#[doc(hidden)]
 #[must_use]
 pub fn default_buffer_size() -> u32 {
     buffer_size(settings::option("ipc_buffer").as_deref())
 }
 
 /// Returns whether a server with this user and group runs as root, or as the expected user or group.
+#[doc(hidden)]
 #[must_use]
 pub fn is_trusted((user, group): (u32, u32), (expected_user, expected_group): (u32, u32)) -> bool {
     user == 0 || user == expected_user || group == expected_group

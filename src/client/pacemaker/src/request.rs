@@ -6,7 +6,7 @@ use core_xml::{Document, Escapes, Form};
 use nix::errno::Errno;
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
-use sys_qb::Client;
+use sys_qb::{Client, Worker};
 
 /// Timeout for a connection, and for each reply (`PCMK__IPC_TIMEOUT`).
 pub const CALL_TIMEOUT: Duration = Duration::from_secs(120);
@@ -58,10 +58,17 @@ pub fn encode_request(client: &Client, text: impl AsRef<[u8]>, id: i32, flags: F
 /// # Errors
 /// `EAGAIN` after the deadline, or the errno of a lost connection or of a request that is too long.
 pub fn send_request(client: &Client, request: &[u8], deadline: Option<Instant>) -> Result<(), Errno> {
-    match Format::of(nearest_release()).parts(request) {
-        Some(parts) => parts.iter().try_for_each(|part| send_bytes(client, part, deadline)),
-        None => send_bytes(client, request, deadline),
+    let Some(parts) = Format::of(nearest_release()).parts(request) else {
+        return send_bytes(client, request, deadline);
+    };
+
+    for part in &parts {
+        send_bytes(client, part, deadline)?;
+
+        // The daemon now expects the other parts, even if this is an async call that gets cancelled.
+        Worker::commit();
     }
+    Ok(())
 }
 
 /// Sends one of libqb's messages; see [`send_request`].

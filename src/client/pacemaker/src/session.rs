@@ -1,4 +1,4 @@
-//! The shape that the sessions with all daemons share.
+//! The daemons' protocols without I/O, for programs with an event loop of their own.
 //!
 //! A session is the client's side of one daemon's protocol. It owns the registration, call ids, the matching of replies,
 //! subscriptions, timeouts and what a disconnection means for open calls. It does no I/O and reads no clock. It never calls

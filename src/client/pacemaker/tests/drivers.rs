@@ -201,4 +201,30 @@ mod with_tokio {
         assert_eq!(driver.next_event().await.unwrap_err(), Error::Disconnected);
         manager.join().unwrap();
     }
+
+    #[tokio::test]
+    async fn a_cancelled_request_is_forgotten_and_never_sent() {
+        let (report_calls, calls) = std::sync::mpsc::channel();
+        let (port, manager) =
+            Manager::start(move |manager| report_calls.send([manager.receive(), manager.receive()]).unwrap());
+        let driver = drive(port).await;
+        let post = || driver.with_session(|session| session.post(1, bump(), None)).unwrap();
+
+        // The manager never answers this call, so the others wait behind it.
+        let unanswered = driver.with_session(|session| session.call(bump()));
+        let first = unanswered.call;
+        let mut call = Box::pin(driver.call(unanswered));
+        assert!(tokio::time::timeout(SHORT, &mut call).await.is_err());
+
+        drop(driver.send(post()));
+        assert!(tokio::time::timeout(SHORT, driver.send(post())).await.is_err());
+        assert!(driver.with_session(|session| session.is_idle()));
+
+        drop(call);
+        let request = post();
+        let last = request.call;
+        driver.send(request).await.unwrap();
+        assert_eq!(calls.recv().unwrap(), [first.0, last.0]);
+        manager.join().unwrap();
+    }
 }

@@ -28,9 +28,9 @@ const SECOND: Time = 1_000_000_000;
 /// The reason why Pacemaker, which runs, has not answered.
 #[derive(Debug, thiserror::Error)]
 enum Unanswered {
-    #[error("CIB manager: {0}")]
+    #[error(transparent)]
     Cib(#[from] cib::Error),
-    #[error("fencer: {0}")]
+    #[error(transparent)]
     Fencer(#[from] fencer::Error),
 }
 

@@ -6,7 +6,7 @@ mod rings;
 mod setup_socket;
 mod socket;
 
-use crate::address;
+use crate::{address, worker};
 use core_qb::{ConnectionRequest, ConnectionResponse, TransportType};
 use datagrams::Datagrams;
 use nix::errno::Errno;
@@ -70,6 +70,7 @@ impl Client {
     pub fn connect_until(service: &str, max_message: usize, deadline: Option<Instant>) -> Result<Client, Errno> {
         // This reads files, which the program may forbid itself once it is connected.
         crate::spin::has_several_processors();
+        worker::check_job()?;
 
         let flags = SockFlag::SOCK_NONBLOCK | SockFlag::SOCK_CLOEXEC;
         let socket = socket(AddressFamily::Unix, SockType::Stream, flags, None)?;
@@ -152,9 +153,16 @@ impl Client {
         self.is_systole
     }
 
-    /// Returns whether [`Client::send`] waits for a server that is frozen. libqb's needs a byte on its socket for each request.
+    /// Returns whether the next [`Client::send`] may wait for the server.
     pub fn may_block_on_send(&self) -> bool {
-        !(self.is_systole && matches!(self.transport, Transport::Rings(_)))
+        !self.await_room_to_notify(0)
+    }
+
+    /// Waits up to `timeout` milliseconds until a request cannot block. Returns whether that is so. With ring buffers, libqb's server
+    /// needs a byte on its socket for each request, and a frozen one lets that socket fill up.
+    fn await_room_to_notify(&self, timeout: i32) -> bool {
+        let notifies_each = !self.is_systole && matches!(self.transport, Transport::Rings(_));
+        !notifies_each || self.setup.wait_until_ready(timeout, PollFlags::POLLOUT) != Err(Errno::EAGAIN)
     }
 
     /// Sends a request that consists of `parts`. `EAGAIN` if there is no room or the server accepts no requests.
@@ -172,6 +180,7 @@ impl Client {
     /// is from 1 to `limit`.
     fn send_with(&self, parts: &[&[u8]], limit: i32) -> Result<(), Errno> {
         self.check_length(parts)?;
+        self.admit_job()?;
         match &self.transport {
             Transport::Rings(rings) => rings.send(&self.setup, parts, limit),
             Transport::Datagrams(datagrams) => {
@@ -185,6 +194,18 @@ impl Client {
     fn check_length(&self, parts: &[&[u8]]) -> Result<(), Errno> {
         let length: usize = parts.iter().map(|part| part.len()).sum();
         if length > self.max_message { Err(Errno::EMSGSIZE) } else { Ok(()) }
+    }
+
+    /// Fails if the caller is a worker's job that must not send now: with `ECANCELED` if it is cancelled, and with `EAGAIN` if the
+    /// request would block where it can no longer be cancelled.
+    fn admit_job(&self) -> Result<(), Errno> {
+        if !worker::is_in_job() {
+            return Ok(());
+        }
+
+        let has_room = self.await_room_to_notify(POLL_INTERVAL.as_millis() as i32);
+        worker::check_job()?;
+        if has_room { Ok(()) } else { Err(Errno::EAGAIN) }
     }
 
     /// Receives a reply into `reply` and returns its length. `ETIMEDOUT` after `timeout` milliseconds (-1: no limit), `ENOBUFS`
@@ -213,6 +234,7 @@ impl Client {
     /// Like [`Client::call`]. `EAGAIN` if the server's flow control level is from 1 to `limit`.
     fn call_with(&self, parts: &[&[u8]], limit: i32, reply: &mut [u8], timeout: i32) -> Result<usize, Errno> {
         self.check_length(parts)?;
+        self.admit_job()?;
         match &self.transport {
             Transport::Rings(rings) => rings.call(&self.setup, parts, limit, reply, timeout),
             Transport::Datagrams(datagrams) => {
@@ -229,6 +251,15 @@ impl Client {
         match &self.transport {
             Transport::Rings(rings) => rings.receive_event(&self.setup, event, timeout),
             Transport::Datagrams(datagrams) => datagrams.receive_event(&self.setup, event, timeout),
+        }
+    }
+
+    /// Receives an event that has arrived, for an event loop that waits on [`Client::fd`]. `EAGAIN` if there is none. Unlike
+    /// [`Client::event`], it does not wait for a server that has frozen between an event and its notification.
+    pub fn try_event(&self, event: &mut [u8]) -> Result<usize, Errno> {
+        match &self.transport {
+            Transport::Rings(rings) => rings.try_receive_event(&self.setup, event),
+            Transport::Datagrams(datagrams) => datagrams.receive_event(&self.setup, event, 0),
         }
     }
 
@@ -318,18 +349,24 @@ fn receive_response(
                 received += message.bytes;
             }
             Err(Errno::EINTR) => {}
-            Err(Errno::EAGAIN) => {
-                let mut polled = [PollFd::new(socket.as_fd(), PollFlags::POLLIN)];
-                let left = deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()));
-                let left = left.map_or(PollTimeout::NONE, |left| left.try_into().unwrap_or(PollTimeout::MAX));
-                match poll(&mut polled, left) {
-                    Ok(0) => return Err(Errno::ETIMEDOUT),
-                    Err(Errno::EINTR) => {}
-                    polled => drop(polled?),
-                }
-            }
+            Err(Errno::EAGAIN) => await_response(socket, deadline)?,
             Err(errno) => return Err(errno),
         }
     }
     Ok(server)
+}
+
+/// Waits a while for the socket to become readable. `ETIMEDOUT` if `deadline` has passed, `ECANCELED` in a cancelled job.
+fn await_response(socket: &OwnedFd, deadline: Option<Instant>) -> Result<(), Errno> {
+    worker::check_job()?;
+
+    let left = deadline.map_or(Duration::MAX, |deadline| deadline.saturating_duration_since(Instant::now()));
+    let is_last_wait = left <= POLL_INTERVAL;
+    let wait = PollTimeout::try_from(left.min(POLL_INTERVAL)).unwrap_or(PollTimeout::MAX);
+
+    match poll(&mut [PollFd::new(socket.as_fd(), PollFlags::POLLIN)], wait) {
+        Ok(0) if is_last_wait => Err(Errno::ETIMEDOUT),
+        Ok(_) | Err(Errno::EINTR) => Ok(()),
+        Err(errno) => Err(errno),
+    }
 }

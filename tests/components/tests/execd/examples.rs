@@ -27,7 +27,7 @@ fn check_examples(executor: &str) {
     for example in EXAMPLES {
         let (has_succeeded, output) = run(&host, &format!("{example} ocf:test:Agent"));
         assert!(!has_succeeded);
-        assert!(output.contains(": cannot connect: "), "{output}");
+        assert!(output.contains(": cannot connect: the daemon does not run on this host"), "{output}");
     }
 
     let mut daemon = pacemaker::executor(&host, executor).expect("the executor starts");

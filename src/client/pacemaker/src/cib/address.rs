@@ -18,7 +18,9 @@ pub enum AddressError {
     #[error("the address needs a server and a user")]
     Incomplete,
     /// The server does not accept a connection.
-    #[error("the server cannot be reached")]
+    #[error(
+        "the server cannot be reached: check its name, and the port in its CIB's remote-tls-port or remote-clear-port"
+    )]
     Unreachable,
     /// There is no TLS session, or the crate was built without the feature `tls`.
     #[error("the TLS handshake has failed")]

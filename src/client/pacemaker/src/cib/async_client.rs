@@ -21,6 +21,7 @@ use std::{
 /// A connection to this host's CIB manager, for tokio. Clones share it, and each event goes to only one of them.
 ///
 /// Each method fails with [`Error::Connection`] if there is no reply, and with [`Error::Refused`] if the manager refuses.
+/// Requests keep their order, and each one can be [cancelled](crate::tokio#cancellation).
 ///
 /// ```no_run
 /// use pacemaker_client::cib::{AsyncClient, Error, Section};
@@ -43,12 +44,12 @@ pub struct AsyncClient {
 }
 
 impl AsyncClient {
-    /// Connects. `name` is the program's, which the CIB records with each change.
+    /// Connects. `name` is the program's, which the CIB records with each change. Dropping the future ends the attempt.
     pub async fn connect(name: &str) -> Result<AsyncClient, Error> {
         AsyncClient::connect_with(socket::COMMANDS, 0, name).await
     }
 
-    /// Connects to one of the manager's [`socket`]s. The IPC buffer has at least `buffer` and [`CIB_BUFFER_MIN`] bytes.
+    /// Does the same with one of the manager's [`socket`]s. The IPC buffer has at least `buffer` and [`CIB_BUFFER_MIN`] bytes.
     pub async fn connect_with(socket: &'static str, buffer: usize, name: &str) -> Result<AsyncClient, Error> {
         let connection = Connection::connect(socket, buffer.max(CIB_BUFFER_MIN)).await?;
         let driver = Driver::local(connection, Session::new(Channel::Local));
@@ -59,42 +60,48 @@ impl AsyncClient {
         Ok(AsyncClient { driver: Arc::new(driver) })
     }
 
-    /// Sets how long each later request may take. The default is two minutes.
+    /// Sets how long each later request may take, with its wait for earlier ones. The default is two minutes.
     pub fn set_timeout(&self, timeout: Duration) {
         self.driver.with_session(|session| session.set_timeout(timeout));
     }
 
-    /// Returns a section.
+    /// Returns a section. Dropping the future has no effect on the client.
     pub async fn query(&self, section: Section) -> Result<Document, Error> {
         commands::read_query(&self.call(commands::query(section)).await?)
     }
 
     /// Returns what an XPath finds, if anything. Several elements come as children of an `<xpath-query>`.
+    /// Dropping the future has no effect on the client.
     pub async fn search(&self, xpath: &str) -> Result<Option<Document>, Error> {
         commands::read_search(&self.call(commands::search(xpath)).await?)
     }
 
     /// Adds an element that does not exist yet to a section.
+    /// If the future is dropped, the change may still be made, but never after a later one.
     pub async fn create(&self, section: Section, element: Document) -> Result<(), Error> {
         self.call(commands::change(Operation::Create, section, element)).await?.check()
     }
 
     /// Merges an element's attributes and children into the one with the same name and id.
+    /// If the future is dropped, the change may still be made, but never after a later one.
     pub async fn modify(&self, section: Section, element: Document) -> Result<(), Error> {
         self.call(commands::change(Operation::Modify, section, element)).await?.check()
     }
 
     /// Replaces the element with the same name and id.
+    /// If the future is dropped, the change may still be made, but never after a later one.
     pub async fn replace(&self, section: Section, element: Document) -> Result<(), Error> {
         self.call(commands::change(Operation::Replace, section, element)).await?.check()
     }
 
     /// Deletes the first element with the same name and attributes. Succeeds if there is none.
+    /// If the future is dropped, the change may still be made, but never after a later one.
     pub async fn delete(&self, section: Section, element: Document) -> Result<(), Error> {
         self.call(commands::change(Operation::Delete, section, element)).await?.check()
     }
 
     /// Sends any request. A refusal is no error here, because it may have an output: see [`Reply::check`].
+    /// If the future is dropped, the request may still be carried out, but never after a later one.
     pub async fn call(&self, command: Command) -> Result<Reply, Error> {
         let request = self.driver.with_session(|session| session.call(command));
         let call = request.call;
@@ -104,6 +111,8 @@ impl AsyncClient {
 
     /// Sends a request without waiting for its reply, so that many can be under way. Unless this fails, exactly one
     /// [`Event::Answer`] with this tag follows, at the latest after `timeout` if there is one.
+    ///
+    /// If the future is dropped, no such event follows. If the request had been sent by then, its reply is an [`Event::Unclaimed`].
     pub async fn post(&self, tag: u32, command: Command, timeout: Option<Duration>) -> Result<(), Error> {
         let deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
         let request = self.driver.with_session(|session| session.post(tag, command, deadline))?;
@@ -117,7 +126,7 @@ impl AsyncClient {
     }
 
     /// Returns a stream of all later changes. Its last item is the error that has ended it. It discards this connection's
-    /// other events.
+    /// other events. If the future is dropped, the client may have subscribed. Dropping a wait for the stream loses no change.
     pub async fn watch(&self) -> Result<impl Stream<Item = Result<Change, Error>> + Send + Unpin + use<>, Error> {
         self.subscribe(Notification::Diff).await?;
 
@@ -131,6 +140,7 @@ impl AsyncClient {
     }
 
     /// Asks for a kind of notification. The connection ends if too many of them are not fetched.
+    /// If the future is dropped, the notifications may still come.
     pub async fn subscribe(&self, kind: Notification) -> Result<(), Error> {
         let request = self.driver.with_session(|session| session.subscribe(Some(kind.name()), true));
         self.driver.call(request).await?;

@@ -15,7 +15,7 @@ use futures_util::{Stream, stream};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// A connection to an executor, as [`Client`](super::Client), which explains the methods. Several tasks may share it, for example
-/// one for requests and one for events.
+/// one for requests and one for events. Requests keep their order, and each one can be [cancelled](crate::tokio#cancellation).
 ///
 /// ```no_run
 /// use pacemaker_client::executor::{AsyncClient, Error, Operation};
@@ -39,7 +39,7 @@ pub struct AsyncClient {
 }
 
 impl AsyncClient {
-    /// Connects to this host's executor, whose log calls the client `name`.
+    /// Connects to this host's executor, whose log calls the client `name`. Dropping the future ends the attempt.
     ///
     /// # Errors
     /// The executor does not run, or refuses this user.
@@ -55,7 +55,8 @@ impl AsyncClient {
         AsyncClient::open(Driver::local(Connection::connect(NAME, buffer).await?, Session::local(settings))).await
     }
 
-    /// Registers with the executor of a remote node; see [`Client::over`](super::Client::over).
+    /// Registers with the executor of a remote node; see [`Client::over`](super::Client::over). Dropping the future closes
+    /// the link.
     ///
     /// # Errors
     /// The connection is lost, or the executor refuses the client.
@@ -74,7 +75,8 @@ impl AsyncClient {
         &self.greeting
     }
 
-    /// Tells the executor the agent of a resource, such as `ocf:heartbeat:IPaddr2` or `systemd:nginx`.
+    /// Tells the executor the agent of a resource, such as `ocf:heartbeat:IPaddr2` or `systemd:nginx`. If the future is dropped, the
+    /// resource may still be registered.
     ///
     /// # Errors
     /// The agent's name is invalid, or the request has failed.
@@ -82,7 +84,7 @@ impl AsyncClient {
         read_result(&self.call(&registration(resource, agent)?).await?).map(drop)
     }
 
-    /// Makes the executor forget a resource. It does not stop the resource.
+    /// Makes the executor forget a resource. It does not stop the resource. If the future is dropped, it may still be forgotten.
     ///
     /// # Errors
     /// The request has failed.
@@ -107,7 +109,8 @@ impl AsyncClient {
         }
     }
 
-    /// Queues an operation. Each result arrives as an [`Event::Finished`] with the returned number.
+    /// Queues an operation. Each result arrives as an [`Event::Finished`] with the returned number. If the future is dropped, the
+    /// operation may still run, and its results are still events.
     ///
     /// # Errors
     /// The resource is not registered, or the request has failed.
@@ -115,7 +118,7 @@ impl AsyncClient {
         read_call(&self.call(&operation.request()).await?)
     }
 
-    /// Cancels a queued or recurring operation. Returns false if there is none.
+    /// Cancels a queued or recurring operation. Returns false if there is none. If the future is dropped, it may still be cancelled.
     ///
     /// # Errors
     /// As [`AsyncClient::submit`].
@@ -123,7 +126,8 @@ impl AsyncClient {
         read_cancellation(&self.call(&operation.cancellation()).await?)
     }
 
-    /// Sends any request of the protocol, and returns its reply, which may be a refusal.
+    /// Sends any request of the protocol, and returns its reply, which may be a refusal. If the future is dropped, the request may
+    /// still be carried out.
     ///
     /// # Errors
     /// There is no reply.
@@ -145,6 +149,7 @@ impl AsyncClient {
     }
 
     /// Returns a stream of the events, which ends after the first error. [`crate::tokio::StreamExt`] has its methods.
+    /// No event is lost if the stream or a wait for it is dropped.
     pub fn events(&self) -> impl Stream<Item = Result<Event, Error>> + Send + Unpin {
         Box::pin(stream::unfold(Some(self), async |client| {
             let next = client?.next_event().await;
@@ -168,7 +173,8 @@ impl AsyncClient {
 }
 
 impl Driver<Session> {
-    /// Registers with the executor. A proxy uses the driver itself, because it needs replies in order with events.
+    /// Registers with the executor. A proxy uses the driver itself, because it needs replies in order with events. If the future is
+    /// dropped, drop the driver, too.
     ///
     /// # Errors
     /// There is no reply, or the executor refuses the client.

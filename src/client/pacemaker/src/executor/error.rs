@@ -8,8 +8,8 @@ use nix::errno::Errno;
 #[non_exhaustive]
 pub enum Error {
     /// There is no connection or no reply.
-    #[error(transparent)]
-    Connection(#[from] crate::Error),
+    #[error("executor: {0}")]
+    Connection(crate::Error),
     /// The executor has not accepted this client.
     #[error(transparent)]
     Registration(#[from] RegistrationError),
@@ -20,11 +20,18 @@ pub enum Error {
     #[error("the executor only serves root and the cluster's user")]
     PermissionDenied,
     /// The resource is not registered.
-    #[error("the resource is not registered")]
+    #[error("the executor does not know the resource: register it first")]
     UnknownResource,
     /// The executor has refused the request for another reason.
-    #[error("the executor has refused the request: {0}")]
+    #[error("the executor has refused the request ({0}): see its log")]
     Refused(Code),
+}
+
+// Not derived: the cause is part of the text, and a report of all sources would show it twice.
+impl From<crate::Error> for Error {
+    fn from(error: crate::Error) -> Error {
+        Error::Connection(error)
+    }
 }
 
 impl Error {

@@ -18,6 +18,7 @@ use futures_util::{Stream, stream};
 use std::time::Instant;
 
 /// A connection to this host's fencer, for tokio. Several tasks may share it, for example one for calls and one for events.
+/// Requests keep their order, and each one can be [cancelled](crate::tokio#cancellation).
 ///
 /// ```no_run
 /// use pacemaker_client::fencer::{AsyncClient, Error, Event, Topic};
@@ -42,7 +43,7 @@ pub struct AsyncClient {
 }
 
 impl AsyncClient {
-    /// Connects and registers. The history shows `name` as the client.
+    /// Connects and registers. The history shows `name` as the client. Dropping the future ends the attempt.
     ///
     /// # Errors
     /// The fencer does not run, refuses this user, or does not answer.
@@ -70,7 +71,7 @@ impl AsyncClient {
     }
 
     /// Fences a node, waits for the end and closes the connection, as [`Client::fence`](super::Client::fence) does. Dropping the
-    /// future does not stop the fencing.
+    /// future closes the connection, too, but does not stop a fencing that has been ordered by then.
     ///
     /// # Errors
     /// [`Error::Failed`] if the node was not fenced. After other errors, the fencing may still go on.
@@ -90,7 +91,7 @@ impl AsyncClient {
         }
     }
 
-    /// Returns this host's devices that can fence a node, or all its devices.
+    /// Returns this host's devices that can fence a node, or all its devices. Dropping the future has no effect on the client.
     ///
     /// # Errors
     /// As [`AsyncClient::call`].
@@ -99,6 +100,7 @@ impl AsyncClient {
     }
 
     /// Returns the fencing of a node, or of all, the newest first. Fencing that has not ended counts as the newest.
+    /// Dropping the future has no effect on the client.
     ///
     /// # Errors
     /// As [`AsyncClient::call`].
@@ -106,7 +108,8 @@ impl AsyncClient {
         Ok(self.call(requests::history(target)).await?.sorted_history())
     }
 
-    /// Makes any call, and waits for its reply. Such calls take turns; [`AsyncClient::start`] runs slow ones side by side.
+    /// Makes any call, and waits for its reply. Later requests wait for it; [`AsyncClient::start`] runs slow calls side by side.
+    /// If the future is dropped, the call may still be carried out.
     ///
     /// # Errors
     /// The call has failed, or has no valid reply in time.
@@ -118,16 +121,20 @@ impl AsyncClient {
 
     /// Begins a call that ends with [`Event::Finished`]. Returns its id, and a future that sends it.
     ///
-    /// The id comes first because another task may get the result before that future is done.
+    /// The id comes first because another task may get the result before that future is done. If the future is dropped, the call
+    /// is forgotten. If it had been sent by then, its result is an [`Event::OtherResult`].
     ///
     /// # Errors
     /// The connection has ended, or too many calls are open. If the future fails, the call was not sent and has no event.
     pub fn start(&self, call: Call, wait: Wait) -> Result<(CallId, impl Future<Output = Result<(), Error>>), Error> {
         let request = self.driver.with_session(|session| session.start(call, wait, Instant::now()))?;
-        Ok((request.call, async move { Ok(self.driver.send(request).await?) }))
+        let id = request.call;
+        let sending = self.driver.send(request);
+        Ok((id, async move { Ok(sending.await?) }))
     }
 
     /// Sends an asynchronous call for a user that numbers and times all its calls itself. The result is an [`Event::OtherResult`].
+    /// If the future is dropped, the call is not sent any more, but may have been.
     ///
     /// # Errors
     /// The call was not sent.
@@ -136,7 +143,8 @@ impl AsyncClient {
         Ok(self.driver.send(request).await?)
     }
 
-    /// Requests the notifications of a topic. The fencer drops a client that does not read them.
+    /// Requests the notifications of a topic. The fencer drops a client that does not read them. If the future is dropped, they may
+    /// still come.
     ///
     /// # Errors
     /// The fencer has not acknowledged the request.
@@ -155,6 +163,7 @@ impl AsyncClient {
     }
 
     /// Returns a stream of the events, which ends after the first error. [`crate::tokio::StreamExt`] has its methods.
+    /// No event is lost if the stream or a wait for it is dropped.
     pub fn events(&self) -> impl Stream<Item = Result<Event, Error>> + Send + Unpin {
         Box::pin(stream::unfold(Some(self), async |client| {
             let next = client?.next_event().await;

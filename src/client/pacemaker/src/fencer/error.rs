@@ -1,7 +1,7 @@
 //! Why a request to the fencer has not succeeded.
 
 use crate::{error::RequestError, session::CallId};
-use core_agents::Outcome;
+use core_agents::{ExecStatus, Outcome};
 use core_messages::{fencer::errno, results::Code};
 use nix::errno::Errno;
 
@@ -10,13 +10,13 @@ use nix::errno::Errno;
 #[non_exhaustive]
 pub enum Error {
     /// There is no connection, or no reply.
-    #[error(transparent)]
-    Connection(#[from] crate::error::Error),
+    #[error("fencer: {0}")]
+    Connection(crate::Error),
     /// The fencer has refused the request, or a fence agent has failed.
-    #[error("{}{}", code_of(.0), .0.reason.as_ref().map_or_default(|reason| format!(" ({reason})")))]
+    #[error("{}{}", explain(.0), .0.reason.as_ref().map_or_default(|reason| format!(" ({reason})")))]
     Failed(Outcome),
     /// The fencer has got an order, but has not reported its end in time. The fencing may still go on.
-    #[error("the fencer has reported no result in time")]
+    #[error("the fencer has reported no result in time: the fencing may still go on, so check the history")]
     NoResult,
     /// The reply does not belong to the call.
     #[error("the reply does not belong to call {wanted}")]
@@ -26,6 +26,29 @@ pub enum Error {
         /// The call that the reply names, if any.
         found: Option<CallId>,
     },
+}
+
+// Not derived: the cause is part of the text, and a report of all sources would show it twice.
+impl From<crate::Error> for Error {
+    fn from(error: crate::Error) -> Error {
+        Error::Connection(error)
+    }
+}
+
+/// Returns what a failure means, and what to do.
+fn explain(outcome: &Outcome) -> String {
+    let text = match outcome.status {
+        ExecStatus::NoFenceDevice => {
+            "no fence device can do this: check the names of node and device, and the host lists"
+        }
+        ExecStatus::Timeout => "the fencing request has timed out: check the device, or raise the timeout",
+        ExecStatus::NotInstalled => "the fence agent is missing: install it on the nodes",
+        ExecStatus::NotSupported => "the fence agent does not support the action",
+        ExecStatus::NoSecrets => "the fence device's secret parameters cannot be read: set them with cibsecret",
+        ExecStatus::Done => "the fence agent has failed: see the fencer's log for its output",
+        _ => return format!("the fencing request has failed: {}", code_of(outcome)),
+    };
+    text.to_owned()
 }
 
 fn code_of(outcome: &Outcome) -> Code {

@@ -1,8 +1,7 @@
-//! Connections to the daemons of this host. They never block the event loop: calls run on separate threads.
+//! Connections to the daemons of this host. They never block the event loop: the blocking steps are jobs of a [`Worker`].
 
 use crate::{
-    connect,
-    daemon::parse,
+    daemon::{connect_patiently, parse},
     error::Error,
     request::{CALL_TIMEOUT, encode_request, message_text, receive_reply, send_request},
 };
@@ -17,43 +16,72 @@ use std::{
     time::{Duration, Instant},
 };
 use sys_poll::Readable;
-use sys_qb::Client;
-use tokio::task::spawn_blocking;
+use sys_qb::{Client, Worker};
+use tokio::{task::spawn_blocking, time};
 
 /// A request of this length is never split into parts, so it is sent completely or not at all.
 const ONE_PART_MAX: usize = core_ipc::BUFFER_DEFAULT as usize;
 
-/// A connection to a daemon's socket. Clones share it.
+/// A connection to a daemon's socket. Clones share it. The [module](super) explains order and cancellation.
 #[derive(Clone, Debug)]
 pub struct Connection {
-    client: Arc<Client>,
-    /// Locked from a call's request to its reply, so that no other call discards that reply. It has the buffer for replies.
-    call_lock: Arc<Mutex<Vec<u8>>>,
-    /// Locked while a request is sent, so that no other one comes between its parts.
-    send_lock: Arc<Mutex<()>>,
+    link: Arc<Link>,
+    /// Kept apart from the link, which jobs hold: the last clone must drop the worker, so that a job stops waiting.
+    worker: Arc<Worker>,
+}
+
+#[derive(Debug)]
+struct Link {
+    client: Client,
+    /// Room for a reply. Only jobs use it.
+    buffer: Mutex<Vec<u8>>,
     /// Whether a reply has shown that the daemon reads zlib's format.
-    allows_zlib: Arc<AtomicBool>,
+    allows_zlib: AtomicBool,
+}
+
+impl Link {
+    /// Sends an encoded request by `deadline`, and blocks until its reply has come.
+    fn exchange(&self, id: i32, request: &[u8], deadline: Option<Instant>) -> Result<Document, Error> {
+        send_request(&self.client, request, deadline).map_err(Error::unsent)?;
+
+        // Upstream's daemons remember only one open call of a client, and would give this call's reply the id of the next. So
+        // the wait outlasts a short timeout, as in upstream's clients.
+        let reply_deadline = deadline.map(|deadline| deadline.max(Instant::now() + CALL_TIMEOUT));
+        let mut buffer = self.buffer.lock().unwrap_or_else(PoisonError::into_inner);
+        let reply = receive_reply(&self.client, &mut buffer, id, reply_deadline, drop)?;
+
+        self.allows_zlib.fetch_or(reply.flags.contains(Flags::ALLOWS_ZLIB), Ordering::Relaxed);
+        parse(reply.text)
+    }
+
+    /// Sends an encoded request if that needs no wait. Returns whether it was sent.
+    fn try_send(&self, request: &[u8]) -> bool {
+        if request.len() > ONE_PART_MAX || self.client.may_block_on_send() {
+            return false;
+        }
+        send_request(&self.client, request, Some(Instant::now())).is_ok()
+    }
 }
 
 impl Connection {
-    /// Connects to a daemon's socket. `buffer` is the minimum size of the IPC buffer in bytes.
+    /// Connects to a daemon's socket. `buffer` is the minimum size of the IPC buffer in bytes. Dropping the future ends the attempt.
     ///
     /// # Errors
-    /// The daemon does not run, or refuses this user.
+    /// The daemon does not run, refuses this user, or does not answer within [`CALL_TIMEOUT`].
     pub async fn connect(socket: &'static str, buffer: usize) -> Result<Connection, Error> {
-        run_blocking(move || Ok(connect(socket, buffer)?)).await.map(Connection::new)
+        let worker = new_worker();
+        let client = worker.run(move || connect_patiently(socket, buffer, CALL_TIMEOUT)).await?;
+        Ok(Connection::new(client, worker))
     }
 
-    fn new(client: Client) -> Connection {
-        Connection {
-            call_lock: Arc::new(Mutex::new(vec![0; client.max_message()])),
-            client: Arc::new(client),
-            send_lock: Arc::default(),
-            allows_zlib: Arc::default(),
-        }
+    fn new(client: Client, worker: Worker) -> Connection {
+        let buffer = Mutex::new(vec![0; client.max_message()]);
+        let link = Link { client, buffer, allows_zlib: AtomicBool::new(false) };
+        Connection { link: Arc::new(link), worker: Arc::new(worker) }
     }
 
-    /// Connects and sends `hello` as the first request. Returns the connection and the reply.
+    /// Connects and sends `hello` as the first request. Returns the connection and the reply. Dropping the future closes the
+    /// connection.
     ///
     /// # Errors
     /// As [`Connection::connect`] and [`Connection::call`].
@@ -63,23 +91,10 @@ impl Connection {
         Ok((connection, reply))
     }
 
-    /// Sends an encoded request. Blocks while the daemon has no room for it, at most until `deadline`.
-    fn send_now(&self, request: &[u8], deadline: Option<Instant>) -> Result<(), Error> {
-        let _lock = self.send_lock.lock().unwrap_or_else(PoisonError::into_inner);
-        send_request(&self.client, request, deadline).map_err(Error::unsent)
-    }
-
-    /// Sends an encoded request if that needs no wait. Waking another thread costs more than sending a short one.
-    fn try_send(&self, request: &[u8]) -> Option<()> {
-        if request.len() > ONE_PART_MAX || self.client.may_block_on_send() {
-            return None;
-        }
-        let _locks = (self.call_lock.try_lock().ok()?, self.send_lock.try_lock().ok()?);
-        send_request(&self.client, request, Some(Instant::now())).ok()
-    }
-
     /// Sends a request and returns its reply. `id` is the number of the message. It must differ from that of an
-    /// earlier call that failed, whose reply may still arrive.
+    /// earlier call that failed, whose reply may still arrive. `timeout` includes the wait for earlier requests.
+    ///
+    /// If the future is dropped, the request is not sent any more, or else its reply is discarded.
     ///
     /// # Errors
     /// The request was not sent, or has no valid reply in time.
@@ -91,23 +106,16 @@ impl Connection {
     pub(super) async fn call_text(&self, id: i32, text: Vec<u8>, timeout: Duration) -> Result<Document, Error> {
         // bzip2 would delay each transition of a large cluster by seconds
         let mut flags = Flags::CLIENT_RESPONSE | Flags::OFFERS_ZLIB;
-        flags.set(Flags::ALLOWS_ZLIB, self.allows_zlib.load(Ordering::Relaxed));
-        let message = encode_request(&self.client, text, id, flags)?;
+        flags.set(Flags::ALLOWS_ZLIB, self.link.allows_zlib.load(Ordering::Relaxed));
+        let request = encode_request(&self.link.client, text, id, flags)?;
 
-        let connection = self.clone();
-        let exchange = move || {
-            let Connection { client, call_lock, allows_zlib, .. } = &connection;
-            let mut buffer = call_lock.lock().unwrap_or_else(PoisonError::into_inner);
-            let deadline = Instant::now().checked_add(timeout);
-            connection.send_now(&message, deadline)?;
-            let reply = receive_reply(client, &mut buffer, id, deadline, drop)?;
-            allows_zlib.fetch_or(reply.flags.contains(Flags::ALLOWS_ZLIB), Ordering::Relaxed);
-            parse(reply.text)
-        };
-        run_blocking(exchange).await
+        let link = Arc::clone(&self.link);
+        let deadline = Instant::now().checked_add(timeout);
+        let exchange = self.worker.run(move || link.exchange(id, &request, deadline));
+        time::timeout(timeout, exchange).await.unwrap_or(Err(Error::TimedOut))
     }
 
-    /// Sends a request whose result arrives as an event.
+    /// Sends a request whose result arrives as an event. If the future is dropped, the request is not sent any more.
     ///
     /// # Errors
     /// The request was not sent.
@@ -115,35 +123,49 @@ impl Connection {
         self.send_with(id, message, Flags::empty()).await
     }
 
-    /// Sends a request with flags. Waits up to [`CALL_TIMEOUT`] for room at the daemon, but not for a reply.
+    /// Does the same with flags. Waits up to [`CALL_TIMEOUT`] for earlier requests and for room at the daemon, but not for a reply.
     ///
     /// # Errors
     /// The request was not sent.
     pub async fn send_with(&self, id: i32, message: &Document, flags: Flags) -> Result<(), Error> {
-        let request = encode_request(&self.client, message_text(message), id, flags)?;
+        let request = encode_request(&self.link.client, message_text(message), id, flags)?;
         self.send_encoded(request, CALL_TIMEOUT).await
     }
 
-    /// Does the same as [`Connection::send`] with the text of a message, and waits up to `timeout` for room.
+    /// Does the same as [`Connection::send`] with the text of a message, and waits up to `timeout`.
     pub(super) async fn send_text(&self, id: i32, text: Vec<u8>, timeout: Duration) -> Result<(), Error> {
-        let request = encode_request(&self.client, text, id, Flags::empty())?;
+        let request = encode_request(&self.link.client, text, id, Flags::empty())?;
         self.send_encoded(request, timeout).await
     }
 
     async fn send_encoded(&self, request: Vec<u8>, timeout: Duration) -> Result<(), Error> {
-        if self.try_send(&request).is_some() {
+        // Waking another thread costs more than sending a short request.
+        if self.worker.run_if_idle(|| self.link.try_send(&request)) == Some(true) {
             return Ok(());
         }
-        let connection = self.clone();
-        run_blocking(move || connection.send_now(&request, Instant::now().checked_add(timeout))).await
+
+        let link = Arc::clone(&self.link);
+        let deadline = Instant::now().checked_add(timeout);
+        let mut job = self.worker.run(move || send_request(&link.client, &request, deadline));
+
+        let sent = match time::timeout(timeout, &mut job).await {
+            Ok(sent) => sent,
+            Err(_) => match job.withdraw() {
+                Ok(()) => Err(Errno::EAGAIN),
+                // It has the same deadline, and only it knows whether the request has gone out.
+                Err(begun) => begun.await,
+            },
+        };
+        sent.map_err(Error::unsent)
     }
 
-    /// Passes events to a function until the connection is lost. Skips events that can't be decoded.
+    /// Passes events to a function until the connection is lost. Skips events that can't be decoded. If the future is dropped,
+    /// an event of which only some parts have come is lost.
     pub async fn listen(&self, mut handle: impl FnMut(Document)) {
         self.listen_with_flags(|_, message| handle(message)).await;
     }
 
-    /// Passes events with their flags to a function until the connection is lost. Skips events that can't be decoded.
+    /// Does the same as [`Connection::listen`], and passes the flags of each event, too.
     pub async fn listen_with_flags(&self, mut handle: impl FnMut(Flags, Document)) {
         let Some(mut events) = self.events() else { return };
         while let Some((flags, message)) = events.next().await {
@@ -154,10 +176,10 @@ impl Connection {
     /// Returns a reader of this connection's events; `None` if the process is out of descriptors.
     pub(super) fn events(&self) -> Option<Events> {
         Some(Events {
-            readable: Readable::of(&*self.client).ok()?,
-            buffer: vec![0; self.client.max_message()],
+            readable: Readable::of(&self.link.client).ok()?,
+            buffer: vec![0; self.link.client.max_message()],
             format: Format::default(),
-            client: self.client.clone(),
+            link: Arc::clone(&self.link),
         })
     }
 }
@@ -169,7 +191,7 @@ pub(super) struct Events {
     buffer: Vec<u8>,
     /// The parts of an event that is not complete yet.
     format: Format,
-    client: Arc<Client>,
+    link: Arc<Link>,
 }
 
 impl Events {
@@ -177,7 +199,7 @@ impl Events {
     pub(super) async fn next(&mut self) -> Option<(Flags, Document)> {
         loop {
             let mut ready = self.readable.ready().await.ok()?;
-            match self.client.event(&mut self.buffer, 0) {
+            match self.link.client.try_event(&mut self.buffer) {
                 Ok(length) => {
                     let mut event = self.buffer[..length].to_vec();
                     if self.format.receive(&mut event)
@@ -186,16 +208,15 @@ impl Events {
                         return Some(decoded);
                     }
                 }
-                Err(Errno::EAGAIN) if self.client.drain_notifications().is_ok() => ready.clear_ready(),
+                Err(Errno::EAGAIN) => ready.clear_ready(),
                 Err(_) => return None,
             }
         }
     }
 }
 
-/// Runs a step that blocks on another thread. It counts as a lost connection if the runtime shuts down meanwhile.
-async fn run_blocking<T: Send + 'static>(step: impl FnOnce() -> Result<T, Error> + Send + 'static) -> Result<T, Error> {
-    spawn_blocking(step).await.unwrap_or(Err(Error::Disconnected))
+fn new_worker() -> Worker {
+    Worker::new(|work| drop(spawn_blocking(work)))
 }
 
 /// Returns the flags and the XML of an IPC message; `None` if it is invalid.
@@ -208,7 +229,8 @@ fn decode_message(bytes: &[u8]) -> Option<(Flags, Document)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::thread::sleep;
+    use futures_util::FutureExt;
+    use std::{pin::pin, thread::sleep};
     use sys_qb::{Accept, Received, Server};
 
     const PAUSE: Duration = Duration::from_millis(1);
@@ -228,7 +250,7 @@ mod tests {
             sleep(PAUSE);
         }
         let daemon = handshake.accept(Accept::default()).unwrap();
-        (Connection::new(client.join().unwrap()), daemon)
+        (Connection::new(client.join().unwrap(), new_worker()), daemon)
     }
 
     /// Waits for a request, and returns it.
@@ -258,19 +280,82 @@ mod tests {
         assert_eq!(reader.join().unwrap(), (0..100).collect::<Vec<_>>());
     }
 
+    /// Waits for a request, and sends it back as its reply. Returns its id.
+    fn echo(daemon: &mut sys_qb::Connection) -> i32 {
+        let request = receive(daemon);
+        daemon.respond(&[&request]).unwrap();
+        decode(&request, TEXT_MAX).unwrap().id
+    }
+
+    /// Makes a call that the daemon receives and does not answer in time. Returns its request.
+    async fn leave_unanswered(connection: &Connection, daemon: &mut sys_qb::Connection) -> Vec<u8> {
+        let message = Document::new("first");
+        let mut call = pin!(connection.call(1, &message, PAUSE));
+        assert!(call.as_mut().now_or_never().is_none());
+
+        let request = receive(daemon);
+        assert_eq!(call.await.err(), Some(Error::TimedOut));
+        request
+    }
+
     #[tokio::test]
     async fn a_late_reply_does_not_answer_the_next_call() {
         let (connection, mut daemon) = connect_pair("late");
-        assert_eq!(connection.call(1, &Document::new("first"), PAUSE).await.err(), Some(Error::TimedOut));
-        let echo = std::thread::spawn(move || {
-            for _ in 0..2 {
-                let request = receive(&mut daemon);
-                daemon.respond(&[&request]).unwrap();
-            }
+        let first = leave_unanswered(&connection, &mut daemon).await;
+        let server = std::thread::spawn(move || {
+            daemon.respond(&[&first]).unwrap();
+            echo(&mut daemon);
             daemon
         });
+
         let reply = connection.call(2, &Document::new("second"), CALL_TIMEOUT).await.unwrap();
         assert_eq!(reply.name(reply.root()), Some("second"));
-        echo.join().unwrap();
+        server.join().unwrap();
+    }
+
+    #[tokio::test]
+    async fn requests_that_time_out_behind_another_are_never_sent() {
+        let (connection, mut daemon) = connect_pair("behind");
+        let first = leave_unanswered(&connection, &mut daemon).await;
+
+        let message = Document::new("request");
+        assert_eq!(connection.call(2, &message, PAUSE).await.err(), Some(Error::TimedOut));
+        assert_eq!(connection.send_text(3, b"<a/>".to_vec(), PAUSE).await, Err(Error::Unsent(Errno::EAGAIN)));
+
+        daemon.respond(&[&first]).unwrap();
+        let server = std::thread::spawn(move || (echo(&mut daemon), daemon));
+        connection.call(4, &message, CALL_TIMEOUT).await.unwrap();
+        assert_eq!(server.join().unwrap().0, 4);
+    }
+
+    #[tokio::test]
+    async fn a_dropped_connection_ends_although_a_reply_is_due() {
+        let (connection, mut daemon) = connect_pair("dropped");
+        leave_unanswered(&connection, &mut daemon).await;
+
+        drop(connection);
+        let has_ended = (0..30_000).any(|_| {
+            sleep(PAUSE);
+            daemon.is_hung_up()
+        });
+        assert!(has_ended);
+    }
+
+    #[tokio::test]
+    async fn a_daemon_that_freezes_before_a_notification_does_not_block_the_event_loop() {
+        let (connection, mut daemon) = connect_pair("frozen");
+        let event = encode_request(&connection.link.client, "<event/>", 0, Flags::empty()).unwrap();
+        daemon.event(&[&event]).unwrap();
+        daemon.flush().unwrap();
+        daemon.event(&[&event]).unwrap();
+
+        let mut events = connection.events().unwrap();
+        assert!(events.next().await.is_some());
+        assert!(events.next().await.is_some());
+        assert!(time::timeout(PAUSE, events.next()).await.is_err());
+
+        daemon.event(&[&event]).unwrap();
+        daemon.flush().unwrap();
+        assert!(events.next().await.is_some());
     }
 }

@@ -18,7 +18,8 @@ use std::{
 };
 use sys_poll::sleep_for;
 use tokio::{
-    sync::{Mutex as TaskMutex, Notify},
+    sync::{Mutex as TaskMutex, MutexGuard as TaskGuard, Notify},
+    task::coop::unconstrained,
     time::timeout,
 };
 
@@ -52,10 +53,9 @@ enum Transport {
 struct Remote {
     link: RemoteLink,
     incoming: TaskMutex<StreamDecoder>,
-    /// Number of sent messages. `None` while one is being written, and for good if that was not finished.
+    /// Number of sent messages. `None` while one is being written, and for good if that was not finished. Requests take turns
+    /// by this lock, and a call holds it until its reply has come.
     sent: TaskMutex<Option<u64>>,
-    /// Locked from a call's request to its reply.
-    call_lock: TaskMutex<()>,
     /// The first failure to read or write.
     failure: OnceLock<String>,
 }
@@ -71,13 +71,7 @@ impl<S: Session> Driver<S> {
     #[must_use]
     pub fn remote(link: RemoteLink, session: S) -> Driver<S> {
         let sent = TaskMutex::new(Some(0));
-        let remote = Remote {
-            link,
-            incoming: TaskMutex::default(),
-            sent,
-            call_lock: TaskMutex::default(),
-            failure: OnceLock::new(),
-        };
+        let remote = Remote { link, incoming: TaskMutex::default(), sent, failure: OnceLock::new() };
         Driver::new(Transport::Remote(Box::new(remote)), session)
     }
 
@@ -124,33 +118,49 @@ impl<S: Session> Driver<S> {
 
     /// Sends a request whose result, if it has one, arrives as an event.
     ///
+    /// If the future is dropped, even before its first poll, the request is not sent any more and the session forgets the call.
+    ///
     /// # Errors
     /// The request was not sent. The session has then forgotten the call.
-    pub async fn send(&self, request: Request) -> Result<(), Error> {
-        let (call, limit) = (request.call, request.timeout);
-        let text = request.into_text();
-        let sent = match &self.transport {
-            Transport::Local(connection, _) => connection.send_text(self.next_message_id(), text, limit).await,
-            Transport::Remote(remote) => timeout(limit, remote.send(text)).await.unwrap_or(Err(Error::TimedOut)),
-        };
-        sent.inspect_err(|_| self.state().inbox.session.cancel(call))
+    pub fn send(&self, request: Request) -> impl Future<Output = Result<(), Error>> {
+        let open = OpenCall { driver: self, call: request.call };
+        async move {
+            let limit = request.timeout;
+            let text = request.into_text();
+            match &self.transport {
+                Transport::Local(connection, _) => connection.send_text(self.next_message_id(), text, limit).await?,
+                Transport::Remote(remote) => {
+                    let sending = async { remote.send(&mut *remote.take_turn().await, text).await };
+                    timeout(limit, sending).await.unwrap_or(Err(Error::TimedOut))?;
+                }
+            }
+
+            open.keep();
+            Ok(())
+        }
     }
 
-    /// Sends a request and returns its reply. Calls of several tasks take turns. Events that arrive meanwhile are kept.
+    /// Sends a request and returns its reply. Events that arrive meanwhile are kept.
+    ///
+    /// If the future is dropped, the request is not sent any more and the session forgets the call.
     ///
     /// # Errors
     /// There is no reply. The session has then forgotten the call.
-    pub async fn call(&self, request: Request) -> Result<Document, Error> {
-        let (call, limit) = (request.call, request.timeout);
-        let text = request.into_text();
-        let reply = match &self.transport {
-            Transport::Local(connection, _) => connection.call_text(self.next_message_id(), text, limit).await,
-            Transport::Remote(remote) => {
-                let _turn = remote.call_lock.lock().await;
-                timeout(limit, self.call_remote(remote, call, text)).await.unwrap_or(Err(Error::TimedOut))
-            }
-        };
-        reply.inspect_err(|_| self.state().inbox.session.cancel(call))
+    pub fn call(&self, request: Request) -> impl Future<Output = Result<Document, Error>> {
+        let open = OpenCall { driver: self, call: request.call };
+        async move {
+            let limit = request.timeout;
+            let text = request.into_text();
+            let reply = match &self.transport {
+                Transport::Local(connection, _) => connection.call_text(self.next_message_id(), text, limit).await?,
+                Transport::Remote(remote) => {
+                    timeout(limit, self.call_remote(remote, open.call, text)).await.unwrap_or(Err(Error::TimedOut))?
+                }
+            };
+
+            open.keep();
+            Ok(reply)
+        }
     }
 
     /// Waits for the next event. Skips messages that are not XML. No event is lost if the future is dropped.
@@ -196,13 +206,14 @@ impl<S: Session> Driver<S> {
 
     /// Sends a request to another host, and reads messages until this or another task has found its reply.
     async fn call_remote(&self, remote: &Remote, call: CallId, text: Vec<u8>) -> Result<Document, Error> {
+        let mut turn = remote.take_turn().await;
         {
             let mut state = self.state();
             state.inbox.check_open()?;
             state.awaited = Some(call);
             state.reply = None;
         }
-        remote.send(text).await?;
+        remote.send(&mut turn, text).await?;
 
         loop {
             let changed = self.changed.notified();
@@ -264,19 +275,49 @@ impl<S: Session> Driver<S> {
     }
 }
 
+/// A call that the session forgets unless it is kept: after an error, and when its future is dropped.
+struct OpenCall<'a, S: Session> {
+    driver: &'a Driver<S>,
+    call: CallId,
+}
+
+impl<S: Session> OpenCall<'_, S> {
+    fn keep(self) {
+        std::mem::forget(self);
+    }
+}
+
+impl<S: Session> Drop for OpenCall<'_, S> {
+    fn drop(&mut self) {
+        self.driver.state().inbox.session.cancel(self.call);
+    }
+}
+
 impl Remote {
+    /// Waits for the earlier requests. Returns the number of sent messages.
+    async fn take_turn(&self) -> TaskGuard<'_, Option<u64>> {
+        // A task that has used up its budget would otherwise not get its place in the queue at the first poll.
+        unconstrained(self.sent.lock()).await
+    }
+
     fn record_failure(&self, failure: &impl ToString) {
         self.failure.get_or_init(|| failure.to_string());
     }
 
     /// Writes a whole message. After one that was cut short, the other host could not find the start of the next.
-    async fn send(&self, text: Vec<u8>) -> Result<(), Error> {
-        let mut sent = self.sent.lock().await;
-        let number = sent.take().ok_or(Error::Disconnected)? + 1;
-        if let Err(error) = self.link.send(&encode_remote(text, number)).await {
+    async fn send(&self, sent: &mut Option<u64>, text: Vec<u8>) -> Result<(), Error> {
+        let number = sent.ok_or(Error::Disconnected)? + 1;
+        let lose_connection = |error| {
             self.record_failure(&error);
-            return Err(Error::Disconnected);
-        }
+            Error::Disconnected
+        };
+
+        // The future is mostly dropped during this wait, where that does no harm.
+        self.link.await_room().await.map_err(lose_connection)?;
+
+        // Only a full socket may interrupt the message, and not the task's budget.
+        *sent = None;
+        unconstrained(self.link.send(&encode_remote(text, number))).await.map_err(lose_connection)?;
 
         *sent = Some(number);
         Ok(())

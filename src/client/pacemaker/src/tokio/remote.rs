@@ -65,7 +65,7 @@ impl RemoteLink {
         Ok(RemoteLink { ready, stream: Mutex::new(wrap(stream)?) })
     }
 
-    /// Completes the TLS handshake.
+    /// Completes the TLS handshake. If the future is dropped, another call continues it.
     ///
     /// # Errors
     /// The connection is lost, or the other host refuses the session.
@@ -114,7 +114,7 @@ impl RemoteLink {
         }
     }
 
-    /// Waits for the next message.
+    /// Waits for the next message. If the future is dropped, `incoming` keeps what has arrived.
     ///
     /// # Errors
     /// See [`Ended`].
@@ -127,7 +127,12 @@ impl RemoteLink {
         }
     }
 
-    /// Sends an encoded message.
+    /// Waits until the socket has room for data.
+    pub(super) async fn await_room(&self) -> io::Result<()> {
+        self.ready.writable().await
+    }
+
+    /// Sends an encoded message. If the future is dropped, the message may be cut short, and the link is then useless.
     ///
     /// # Errors
     /// The connection is lost.

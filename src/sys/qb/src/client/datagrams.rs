@@ -76,6 +76,7 @@ impl Datagrams {
                     .or_else(|errno| if errno == Errno::EAGAIN { Ok(()) } else { Err(errno) })?;
                 return Err(Errno::ETIMEDOUT);
             }
+            setup.end_if_orphaned()?;
             let wait = left.min(POLL_INTERVAL).as_millis().max(1) as i32;
             match setup.wait_until_readable(&self.calls, wait) {
                 Ok(()) | Err(Errno::EAGAIN) => {}

@@ -211,6 +211,7 @@ impl Rings {
                 return Err(Errno::ETIMEDOUT);
             }
             if !is_ready() {
+                setup.end_if_orphaned()?;
                 self.replies.ring.semaphore().await_count(left.min(POLL_INTERVAL));
             }
         }
@@ -301,11 +302,26 @@ impl Rings {
             }
         }
 
+        self.read_event(setup, event, turn)
+    }
+
+    /// Like [`Rings::receive_event`], but waits for nothing. A notification that comes later is read by a later call.
+    pub(super) fn try_receive_event(&self, setup: &SetupSocket, event: &mut [u8]) -> Result<usize, Errno> {
+        let turn = self.take_listeners_turn();
+        if !self.events.ring.has_chunk() {
+            self.read_notifications(setup, false)?;
+            setup.wait_until_ready(0, PollFlags::POLLIN)?;
+        }
+
+        self.read_event(setup, event, turn)
+    }
+
+    /// Moves the next event into `event`, returns its length, and ends the listener's turn. `EAGAIN` if there is none.
+    fn read_event(&self, setup: &SetupSocket, event: &mut [u8], _turn: Turn<'_>) -> Result<usize, Errno> {
         let length = self.events.read(event, &self.unread_notifications)?;
         if self.unread_notifications.load(SeqCst) >= UNREAD_NOTIFICATIONS_MAX {
             self.read_notifications(setup, false)?;
         }
-        drop(turn);
         Ok(length)
     }
 

@@ -80,6 +80,17 @@ impl SetupSocket {
         let _ignored = shutdown(self.socket.as_raw_fd(), Shutdown::Both); // it may have ended already
     }
 
+    /// Ends the connection and returns `ENOTCONN` if the caller is a job whose worker was dropped. Call this before a wait for a
+    /// reply. The connection cannot stay, because its next call would get that reply.
+    pub(super) fn end_if_orphaned(&self) -> Result<(), Errno> {
+        if !crate::worker::is_job_orphaned() {
+            return Ok(());
+        }
+
+        self.shut_down();
+        Err(self.record_error(Errno::ENOTCONN))
+    }
+
     /// Returns whether an earlier error showed that the connection is lost. Does not poll the socket.
     pub(super) fn is_lost(&self) -> bool {
         self.lost.load(Ordering::Relaxed)

@@ -1,6 +1,6 @@
 //! Runs the crate `corosync-client` and its examples with Systole's daemon and with upstream's, over both kinds of IPC.
 
-use crate::slow::daemon::{CONF, Conf, Daemon, READY, binary};
+use crate::slow::daemon::{CONF, Conf, Daemon, READY, binary, send};
 use crate::slow::machine::{in_namespaces, report_skipped};
 use corosync_client::cmap::{Change, Cmap, Value};
 use corosync_client::cpg::{ATOMIC_MAX, Cpg, Event};
@@ -81,7 +81,7 @@ fn the_examples_follow_quorum_until_the_daemon_exits() {
 
         daemon.stop(Signal::SIGTERM);
         for (follower, example) in followers.into_iter().zip(examples) {
-            follower.end().assert(example, 1, "Error: Library");
+            follower.end().assert(example, 1, "no connection to Corosync: check that it runs");
         }
     });
 }
@@ -203,6 +203,38 @@ fn threads_that_share_a_client_send_and_receive_whole_messages() {
         let mut senders = senders.into_inner().unwrap();
         senders.sort_unstable();
         assert_eq!(senders, (0..THREADS).flat_map(|thread| [Some(thread); ROUNDS]).collect::<Vec<_>>());
+        daemon.stop(Signal::SIGTERM);
+    });
+}
+
+#[test]
+fn a_second_join_of_a_connection_ends_with_either_daemon() {
+    with_each_daemon("a_second_join_of_a_connection_ends_with_either_daemon", |daemon| {
+        let program = std::fs::read_link(format!("/proc/{}/exe", daemon.pid())).expect("the daemon's program");
+        let expected = if program == Path::new(UPSTREAM) { Err(CsError::Busy) } else { Ok(()) };
+
+        let group = "again".parse().expect("a name");
+        let cpg = retry(TIMEOUT, Cpg::connect).expect("a connection");
+        retry(TIMEOUT, || cpg.join(group)).expect("a join");
+        retry(TIMEOUT, || cpg.leave(group)).expect("a leave");
+        assert_eq!(retry(TIMEOUT, || cpg.join(group)), expected);
+
+        drop(cpg);
+        daemon.stop(Signal::SIGTERM);
+    });
+}
+
+#[test]
+fn cancelled_calls_keep_their_order_hold_no_thread_and_let_the_program_exit() {
+    with_each_daemon("cancelled_calls_keep_their_order_hold_no_thread_and_let_the_program_exit", |daemon| {
+        for service in ["cmap", "cpg"] {
+            let mut program = Command::new("timeout");
+            program.args(["120", env!("CARGO_BIN_EXE_cancel-calls"), service, &daemon.pid().to_string()]);
+            let output = program.output().expect("the program runs");
+            send(daemon.pid(), Signal::SIGCONT);
+
+            assert!(output.status.success(), "{service}: {output:?}");
+        }
         daemon.stop(Signal::SIGTERM);
     });
 }

@@ -1,6 +1,7 @@
 //! Runs the same session of Debian's unmodified tools with Systole's daemon and the reference's, on virtual hosts. Skipped
 //! without root or Debian's packages.
 
+mod cancellation;
 mod disk;
 mod examples;
 mod follower;

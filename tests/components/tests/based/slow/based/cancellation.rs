@@ -1,0 +1,27 @@
+//! Cancels calls of the async client at random, while Systole's CIB manager or upstream's is paused.
+
+use super::{REFERENCE, START, host, in_cluster, our_program, put};
+use testkit::pacemaker::{await_changes, shell};
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_cancel-calls");
+
+fn cancel_calls(manager: &str) {
+    let Some(host) = host("cancelled calls", &[]) else { return };
+    put(&host, "cib.xml", START);
+    let _daemons = in_cluster(&host, manager);
+    await_changes(&host).expect("a CIB manager that accepts changes");
+
+    let outcome = shell(&host, &format!("timeout 120 {PROGRAM} cib $(pidof -s pacemaker-based)"));
+    assert!(shell(&host, "kill -CONT $(pidof pacemaker-based)").success());
+    assert!(outcome.success(), "{outcome:?}");
+}
+
+#[test]
+fn cancelled_calls_to_systole_keep_their_order_hold_no_thread_and_let_the_program_exit() {
+    cancel_calls(our_program());
+}
+
+#[test]
+fn cancelled_calls_to_upstream_keep_their_order_hold_no_thread_and_let_the_program_exit() {
+    cancel_calls(REFERENCE);
+}
