@@ -234,7 +234,7 @@ cs_error_t cpg_dispatch(
  * CS_ERR_INVALID_PARAM: `group` is null.
  * CS_ERR_NAME_TOO_LONG: the name's length is over CPG_MAX_NAME_LENGTH.
  * CS_ERR_EXIST: this connection or process is or was already a member.
- * CS_ERR_BUSY: the connection has left a group, and upstream's daemon does not let it join again.
+ * CS_ERR_BUSY: the connection has left a group, and upstream's daemon does not let it join another.
  * CS_ERR_NO_RESOURCES: this node has too many members.
  * CS_ERR_TRY_AGAIN: a ring is forming, or the daemon has no room now; call again later.
  * CS_ERR_LIBRARY: the connection was lost, usually because the daemon has ended.

@@ -200,7 +200,7 @@ impl Running {
 
     /// Continues nsenter after a program on the host has paused the daemon. nsenter stops with its child, but does not go on
     /// with it, and the host could then never end.
-    pub(crate) fn resume(&self) {
+    pub fn resume(&self) {
         let nsenter = nix::unistd::Pid::from_raw(self.0.id().cast_signed());
         let _ignored = nix::sys::signal::kill(nsenter, nix::sys::signal::Signal::SIGCONT); // it may have ended
     }

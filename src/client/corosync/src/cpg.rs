@@ -146,7 +146,8 @@ impl Cpg {
     /// Waits while the connection or the process is still leaving a group.
     ///
     /// # Errors
-    /// [`CsError::Busy`] after 5 seconds of that with upstream's daemon, which never lets a connection join again. Use a new one.
+    /// Upstream's daemon never lets a connection join again, so use a new one. The error is [`CsError::Exist`] for the same group,
+    /// and [`CsError::Busy`] after 5 seconds for another.
     pub fn join(&self, group: GroupName) -> Result<(), CsError> {
         let timeout = if self.connection.client.is_systole() { Duration::MAX } else { UPSTREAM_LEAVE_TIMEOUT };
 

@@ -213,11 +213,13 @@ fn a_second_join_of_a_connection_ends_with_either_daemon() {
         let program = std::fs::read_link(format!("/proc/{}/exe", daemon.pid())).expect("the daemon's program");
         let expected = if program == Path::new(UPSTREAM) { Err(CsError::Busy) } else { Ok(()) };
 
-        let group = "again".parse().expect("a name");
+        let group = "first".parse().expect("a name");
         let cpg = retry(TIMEOUT, Cpg::connect).expect("a connection");
         retry(TIMEOUT, || cpg.join(group)).expect("a join");
         retry(TIMEOUT, || cpg.leave(group)).expect("a leave");
-        assert_eq!(retry(TIMEOUT, || cpg.join(group)), expected);
+
+        let other = "other".parse().expect("a name");
+        assert_eq!(retry(TIMEOUT, || cpg.join(other)), expected);
 
         drop(cpg);
         daemon.stop(Signal::SIGTERM);

@@ -8,11 +8,11 @@ const PROGRAM: &str = env!("CARGO_BIN_EXE_cancel-calls");
 fn cancel_calls(manager: &str) {
     let Some(host) = host("cancelled calls", &[]) else { return };
     put(&host, "cib.xml", START);
-    let _daemons = in_cluster(&host, manager);
+    let (_corosync, daemon) = in_cluster(&host, manager);
     await_changes(&host).expect("a CIB manager that accepts changes");
 
     let outcome = shell(&host, &format!("timeout 120 {PROGRAM} cib $(pidof -s pacemaker-based)"));
-    assert!(shell(&host, "kill -CONT $(pidof pacemaker-based)").success());
+    daemon.resume();
     assert!(outcome.success(), "{outcome:?}");
 }
 
