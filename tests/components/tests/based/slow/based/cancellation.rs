@@ -1,14 +1,18 @@
 //! Cancels calls of the async client at random, while Systole's CIB manager or upstream's is paused.
 
-use super::{REFERENCE, START, host, in_cluster, our_program, put};
-use testkit::pacemaker::{await_changes, shell};
+use super::{COROSYNC, REFERENCE, START, host, our_program, put};
+use std::process::Stdio;
+use testkit::pacemaker::{self, await_changes, shell};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_cancel-calls");
 
 fn cancel_calls(manager: &str) {
     let Some(host) = host("cancelled calls", &[]) else { return };
     put(&host, "cib.xml", START);
-    let (_corosync, daemon) = in_cluster(&host, manager);
+    let _corosync = pacemaker::corosync(&host, COROSYNC).expect("corosync");
+
+    // The log of so many changes would fill a pipe, and block the manager.
+    let daemon = pacemaker::cib_manager(&host, manager, Stdio::null()).expect("a CIB manager");
     await_changes(&host).expect("a CIB manager that accepts changes");
 
     let outcome = shell(&host, &format!("timeout 120 {PROGRAM} cib $(pidof -s pacemaker-based)"));
