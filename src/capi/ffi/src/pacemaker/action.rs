@@ -5,7 +5,8 @@ use super::{OwnedTable, OwnedText, guarded};
 use crate::call;
 use glib_sys::{GFALSE, gboolean};
 use std::cell::Cell;
-use std::ffi::{CStr, CString, c_int, c_uint, c_void};
+use std::ffi::{CStr, CString, c_char, c_int, c_uint, c_void};
+use std::fmt;
 use std::mem::{ManuallyDrop, forget};
 use std::ops::Deref;
 use std::ptr::NonNull;
@@ -74,17 +75,21 @@ pub struct ServiceAction {
     pub opaque: *mut c_void,
 }
 
-/// A string of an action. Callers may take and replace it during any callback, so it is only read as a copy.
+/// A string that a shared structure owns. Callers may take and replace it during any callback, so it is only read as a copy.
 #[derive(Default)]
 #[repr(transparent)]
 pub struct CText(Cell<OwnedText>);
 
 impl CText {
     fn read<T>(&self, read: fn(&OwnedText) -> T) -> T {
-        let text = self.0.take();
-        let result = read(&text);
-        self.0.set(text);
-        result
+        // SAFETY: this type's own functions pass `read`, and none of them changes the cell or runs a callback
+        read(unsafe { &*self.0.as_ptr() })
+    }
+
+    /// Returns the pointer. The string stays the structure's.
+    #[must_use]
+    pub fn as_ptr(&self) -> *mut c_char {
+        self.read(|text| text.as_text().as_ptr().cast_mut())
     }
 
     /// Returns a copy of the string, or `None` for null.
@@ -112,9 +117,20 @@ impl CText {
         }
     }
 
-    /// Returns the string and removes it from the action.
+    /// Frees the string.
+    pub fn clear(&self) {
+        self.0.take();
+    }
+
+    /// Returns the string and removes it from the structure.
     pub fn take(&self) -> OwnedText {
         self.0.take()
+    }
+}
+
+impl fmt::Debug for CText {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.get().fmt(formatter)
     }
 }
 

@@ -164,8 +164,8 @@ fn stop_recurring(op: &Op) {
 /// Clears a recurring action's output and timer, then starts or queues it.
 fn run_again(op: &Op) {
     log!(Debug, c"recurring_action_timer", "{}", core_agents::log::repetition_text(&op.name()));
-    op.stdout_data.take();
-    op.stderr_data.take();
+    op.stdout_data.clear();
+    op.stderr_data.clear();
     op.private().repeat.take();
     let _ignored = start_or_queue(op); // an action that can't start notifies its caller itself
 }
