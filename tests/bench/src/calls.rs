@@ -12,6 +12,7 @@ use testkit::{
     cluster::{CIB_MANAGER_PATH, EXECUTOR_PATH, FENCER_PATH},
     host::Host,
     pacemaker::{self, Running},
+    waiting::poll,
 };
 use xtask::{Result, layout, run, stage::Stage};
 
@@ -24,26 +25,40 @@ const SHARE: f64 = 0.05;
 /// Timeout of a program: seconds for each second of a figure.
 const TIMEOUT: u32 = 120;
 
-/// A program of capi-tests/bench.
+/// A program of capi-tests/bench, and what it runs with.
 struct Program {
-    /// Its name after `calls_`, which also selects it.
+    /// The name that selects it.
     name: &'static str,
-    needs_daemons: bool,
+    /// The name of its source file, without the extension.
+    source: &'static str,
+    daemons: Daemons,
     /// Whether it also runs with each CIB.
     takes_cib: bool,
 }
 
-const PROGRAMS: [Program; 3] = [
-    Program { name: "local", needs_daemons: false, takes_cib: true },
-    Program { name: "pacemaker", needs_daemons: true, takes_cib: true },
-    Program { name: "corosync", needs_daemons: true, takes_cib: false },
+/// The daemons that a program calls.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Daemons {
+    None,
+    Corosync,
+    /// Corosync with `qb_ipc_type: socket`.
+    CorosyncWithSockets,
+    /// Corosync, the CIB manager, the executor and the fencer.
+    Pacemaker,
+}
+
+const PROGRAMS: [Program; 4] = [
+    Program { name: "local", source: "calls_local", daemons: Daemons::None, takes_cib: true },
+    Program { name: "pacemaker", source: "calls_pacemaker", daemons: Daemons::Pacemaker, takes_cib: true },
+    Program { name: "corosync", source: "calls_corosync", daemons: Daemons::Corosync, takes_cib: false },
+    Program { name: "socket", source: "calls_corosync", daemons: Daemons::CorosyncWithSockets, takes_cib: false },
 ];
 
 /// Measures the calls of all programs, or those of the program named `only`.
 pub(super) fn measure(seconds: u32, only: &str, stage: &Stage) -> Result<Table> {
     let mut programs = Vec::new();
     for program in PROGRAMS.iter().filter(|program| only.is_empty() || only == program.name) {
-        programs.push((program, compile_program(&format!("calls_{}", program.name))?));
+        programs.push((program, compile_program(program.source)?));
     }
     if programs.is_empty() {
         return Err(format!("ONLY: there are no calls named {only}; make suites lists the measurements"));
@@ -56,7 +71,7 @@ pub(super) fn measure(seconds: u32, only: &str, stage: &Stage) -> Result<Table> 
             let host = pacemaker::boot(&[execd::AGENTS]).map_err(|error| format!("no virtual host: {error}"))?;
             execd::add_agent(&host)?;
             fenced::add_agent(&host)?;
-            let daemons = program.needs_daemons.then(|| start_daemons(&host, side, stage)).transpose();
+            let daemons = start_daemons(&host, program.daemons, side, stage);
             let _daemons = daemons.map_err(|error| format!("no daemons: {error}"))?;
 
             let libraries = side.choose(None, Some(own_library_path(stage)?));
@@ -66,7 +81,13 @@ pub(super) fn measure(seconds: u32, only: &str, stage: &Stage) -> Result<Table> 
                 command.envs(libraries.iter().map(|path| ("LD_LIBRARY_PATH", path)));
                 command.arg((TIMEOUT * seconds.max(1)).to_string()).arg(binary);
                 command.arg((f64::from(seconds) * SHARE).to_string()).args(input);
-                figures.extend(Figure::parse_all(&run::output(&mut command)?));
+
+                let measured = Figure::parse_all(&run::output(&mut command)?);
+                if program.daemons == Daemons::CorosyncWithSockets {
+                    figures.extend(measured.into_iter().map(|figure| figure.prefixed("sockets")));
+                } else {
+                    figures.extend(measured);
+                }
             }
         }
         Ok(figures)
@@ -81,8 +102,12 @@ fn write_cib(resources: usize) -> Result<[String; 2]> {
     Ok([file.display().to_string(), resources.to_string()])
 }
 
-/// Starts one side's Corosync, CIB manager, executor and fencer.
-fn start_daemons(host: &Host, side: Side, stage: &Stage) -> io::Result<[Running; 4]> {
+/// Starts one side's daemons.
+fn start_daemons(host: &Host, daemons: Daemons, side: Side, stage: &Stage) -> io::Result<Vec<Running>> {
+    if daemons == Daemons::None {
+        return Ok(Vec::new());
+    }
+
     if side == Side::Systole {
         for path in [REFERENCE_DAEMON, CIB_MANAGER_PATH, EXECUTOR_PATH, FENCER_PATH] {
             let name = Path::new(path).file_name().unwrap_or_default().to_string_lossy();
@@ -90,8 +115,16 @@ fn start_daemons(host: &Host, side: Side, stage: &Stage) -> io::Result<[Running;
         }
     }
 
-    let corosync = pacemaker::corosync(host, REFERENCE_DAEMON)?;
+    let setting = if daemons == Daemons::CorosyncWithSockets { "qb_ipc_type: socket" } else { "" };
+    let corosync = pacemaker::corosync_with(host, REFERENCE_DAEMON, setting)?;
+    if daemons != Daemons::Pacemaker {
+        // Corosync listens before it has formed a ring, and refuses calls until then.
+        let is_quorate = || pacemaker::shell(host, "corosync-quorumtool -s").success().then_some(());
+        poll(pacemaker::TIMEOUT, is_quorate).ok_or_else(|| io::Error::other("Corosync has no quorum"))?;
+        return Ok(vec![corosync]);
+    }
+
     let manager = pacemaker::cib_manager(host, CIB_MANAGER_PATH, Stdio::null())?;
     pacemaker::await_changes(host)?;
-    Ok([corosync, manager, pacemaker::executor(host, EXECUTOR_PATH)?, pacemaker::fencer(host, FENCER_PATH, &["-c"])?])
+    Ok(vec![corosync, manager, pacemaker::executor(host, EXECUTOR_PATH)?, pacemaker::fencer(host, FENCER_PATH, &["-c"])?])
 }
