@@ -54,7 +54,19 @@ enum Load {
 }
 
 impl Load {
-    const ALL: [Load; 4] = [Load::Idle, Load::Attributes, Load::Cleanup, Load::Refresh];
+    /// The loads that are compared with an idle cluster.
+    const BUSY: [Load; 3] = [Load::Attributes, Load::Cleanup, Load::Refresh];
+
+    /// Returns the load that the setting `LOAD` selects, if it is set.
+    fn from_settings() -> Result<Option<Load>> {
+        match settings::text("LOAD").as_str() {
+            "" => Ok(None),
+            "attributes" => Ok(Some(Load::Attributes)),
+            "cleanup" => Ok(Some(Load::Cleanup)),
+            "refresh" => Ok(Some(Load::Refresh)),
+            other => Err(format!("LOAD={other}: use attributes, cleanup or refresh")),
+        }
+    }
 
     fn name(self) -> &'static str {
         match self {
@@ -71,6 +83,8 @@ struct Setup {
     rounds: u32,
     /// Maximum time for a restart, and for what a subscriber waits for.
     timeout: Duration,
+    /// The only load to measure. `None` selects all, and the deaf subscriber.
+    only: Option<Load>,
     attributes: String,
     subscriber: String,
 }
@@ -88,6 +102,7 @@ pub(super) fn measure(stack: &str, stage: &Stage) -> Result<Table> {
     let setup = Setup {
         rounds: settings::parse("ROUNDS", 3)?,
         timeout: Duration::from_secs(settings::parse("TIMEOUT", 120)?),
+        only: Load::from_settings()?,
         attributes: compile_program("attributes")?.display().to_string(),
         subscriber: compile_program("subscriber")?.display().to_string(),
     };
@@ -103,7 +118,7 @@ pub(super) fn measure(stack: &str, stage: &Stage) -> Result<Table> {
             // A cluster that no longer settles is a result, too.
             let mut ending = run.measure_restarts();
             run.record_exits("daemons that exited")?;
-            if ending.is_ok() {
+            if ending.is_ok() && setup.only.is_none() {
                 ending = run.measure_deaf_subscriber();
                 run.record_exits("deaf subscriber: daemons that exited")?;
             }
@@ -199,8 +214,9 @@ impl<'a> Run<'a> {
         self.settle(2 * SETTLING_FACTOR)?;
 
         let idle = self.measure_load(Load::Idle)?;
-        for load in &Load::ALL[1..] {
-            let median = self.measure_load(*load)?;
+        let only = self.setup.only;
+        for load in Load::BUSY.into_iter().filter(|load| only.is_none_or(|only| only == *load)) {
+            let median = self.measure_load(load)?;
             self.record(&format!("{}: restart later than idle, s", load.name()), (median - idle).max(0.0));
         }
         Ok(())
