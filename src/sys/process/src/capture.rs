@@ -8,8 +8,8 @@ use std::sync::Arc;
 /// Maximum length of a stream that the executor keeps, in bytes. It keeps the end, where agents report why they fail.
 pub const OUTPUT_MAX: usize = 1 << 20;
 /// Bytes per read, and maximum number of reads in a row: a child that never stops printing must not delay the others.
-const CHUNK: usize = 16 << 10;
-const CHUNKS_MAX: usize = 16;
+const CHUNK: usize = 4 << 10;
+const CHUNKS_MAX: usize = 64;
 
 /// The read end of a pipe, and the output received so far.
 #[derive(Debug)]
@@ -41,7 +41,7 @@ impl Capture {
     /// Reads available output without waiting, and closes the pipe at its end or after an error. Returns whether there
     /// may be more.
     pub(crate) fn read(&mut self) -> bool {
-        let mut chunk = vec![0; CHUNK];
+        let mut chunk = [0; CHUNK];
         for _ in 0..CHUNKS_MAX {
             let Some(pipe) = &self.pipe else { return false };
             match nix::unistd::read(pipe, &mut chunk) {

@@ -1,7 +1,7 @@
 //! A child process, and how it is started.
 
 use crate::capture::{Capture, OUTPUT_MAX};
-use crate::executable::{Executable, read_number};
+use crate::executable::{Executable, Variables, read_number};
 use crate::program::{Exit, Program};
 use crate::{direct, end, guest};
 use core_types::text::from_vec;
@@ -11,6 +11,7 @@ use nix::sys::resource::{Resource, getrlimit, rlim_t, setrlimit};
 use nix::sys::signal::{SigHandler, Signal, kill, killpg};
 use nix::sys::wait::waitpid;
 use nix::unistd::Pid;
+use std::ffi::OsStr;
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -40,22 +41,32 @@ pub enum Stream {
 pub struct Spawner {
     /// The limits for open files with which a daemon was started.
     file_limits: Option<(rlim_t, rlim_t)>,
-    environment: Vec<(String, Option<String>)>,
+    /// The environment of a daemon's children. A library reads its process's for each child.
+    environment: Variables,
     /// Whether the process belongs to a program that uses Systole's library: see [`crate::guest`].
     guest: bool,
     output_max: usize,
 }
 
 impl Spawner {
-    /// Creates a daemon's spawner. `environment` has the changes for all children (`None` removes a variable). SIGCHLD gets its
-    /// default action: if it is ignored, the kernel discards exit statuses.
-    pub fn new(environment: Vec<(String, Option<String>)>) -> Result<Spawner, Errno> {
+    /// Creates a daemon's spawner. All children get the current environment with these `changes` (`None` removes a variable).
+    /// SIGCHLD gets its default action: if it is ignored, the kernel discards exit statuses.
+    pub fn new(changes: Vec<(String, Option<String>)>) -> Result<Spawner, Errno> {
         // SAFETY: no handler is installed, and the process is this program's own
         unsafe { nix::sys::signal::signal(Signal::SIGCHLD, SigHandler::SigDfl) }?;
 
         // A child takes four descriptors here and two in the reference, so the usual soft limit would allow fewer agents.
         let (soft, hard) = getrlimit(Resource::RLIMIT_NOFILE)?;
         let file_limits = setrlimit(Resource::RLIMIT_NOFILE, hard, hard).ok().map(|()| (soft, hard));
+
+        let mut environment: Variables = std::env::vars_os().collect();
+        for (name, value) in changes {
+            match value {
+                Some(value) => environment.insert(name.into(), value.into()),
+                None => environment.remove(OsStr::new(&name)),
+            };
+        }
+
         Ok(Spawner { file_limits, environment, guest: false, output_max: OUTPUT_MAX })
     }
 
@@ -63,7 +74,7 @@ impl Spawner {
     /// `output_max` is the number of bytes that are kept from the end of each stream.
     #[must_use]
     pub fn for_library(output_max: usize) -> Spawner {
-        Spawner { file_limits: None, environment: Vec::new(), guest: true, output_max }
+        Spawner { file_limits: None, environment: Variables::new(), guest: true, output_max }
     }
 
     /// Starts a child. A daemon does not wait for its program to load: see [`Child::start_error`].

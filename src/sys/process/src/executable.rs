@@ -7,7 +7,7 @@ use nix::fcntl::{FcntlArg, OFlag, fcntl};
 use nix::sys::resource::{Resource, rlim_t, setrlimit};
 use nix::unistd::pipe2;
 use std::collections::BTreeMap;
-use std::ffi::{CString, OsStr, OsString, c_char, c_int};
+use std::ffi::{CString, OsStr, OsString, c_char, c_int, c_long};
 use std::os::fd::{AsRawFd, FromRawFd, OwnedFd, RawFd};
 use std::os::unix::ffi::OsStrExt;
 use std::ptr::null;
@@ -17,18 +17,38 @@ use libc::{SYS_setgid, SYS_setgroups, SYS_setuid};
 #[cfg(target_pointer_width = "32")]
 use libc::{SYS_setgid32 as SYS_setgid, SYS_setgroups32 as SYS_setgroups, SYS_setuid32 as SYS_setuid};
 
+/// Environment variables by name.
+pub(crate) type Variables = BTreeMap<OsString, OsString>;
+
 /// Strings as execve(2) requires them: pointers, and a null at the end.
+///
+/// They share one buffer. Freeing each on its own would write all over the heap, and after a fork each page costs a fault and a copy.
 struct Strings {
     pointers: Vec<*const c_char>,
-    _owned: Vec<CString>,
+    _buffer: Vec<u8>,
 }
 
 impl Strings {
-    /// Converts strings for C. `EINVAL` if one contains a NUL.
-    fn new(strings: impl Iterator<Item = Vec<u8>>) -> Result<Strings, Errno> {
-        let owned: Vec<CString> = strings.map(CString::new).collect::<Result<_, _>>().map_err(|_| Errno::EINVAL)?;
-        let pointers = owned.iter().map(|string| string.as_ptr()).chain([null()]).collect();
-        Ok(Strings { pointers, _owned: owned })
+    /// Joins the parts of each string, and converts it for C. `EINVAL` if one contains a NUL.
+    fn new<const N: usize>(strings: &[[&[u8]; N]]) -> Result<Strings, Errno> {
+        let parts = strings.as_flattened();
+        if parts.iter().any(|part| part.contains(&0)) {
+            return Err(Errno::EINVAL);
+        }
+
+        let text_length: usize = parts.iter().map(|part| part.len()).sum();
+        let mut buffer = Vec::with_capacity(text_length + strings.len());
+        let mut offsets = Vec::with_capacity(strings.len());
+        for string in strings {
+            offsets.push(buffer.len());
+            for part in string {
+                buffer.extend_from_slice(part);
+            }
+            buffer.push(0);
+        }
+
+        let pointers = offsets.into_iter().map(|offset| buffer[offset..].as_ptr().cast()).chain([null()]).collect();
+        Ok(Strings { pointers, _buffer: buffer })
     }
 }
 
@@ -44,16 +64,18 @@ pub(crate) struct Executable {
     streams: [Option<OwnedFd>; 3],
 }
 
-/// Returns this process's environment with changes.
-fn environment<'a>(changes: impl Iterator<Item = (&'a OsStr, Option<&'a OsStr>)>) -> Result<Strings, Errno> {
-    let mut variables: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
-    for (name, value) in changes {
+/// Returns the `inherited` variables with a program's changes, sorted by name.
+fn environment(inherited: &Variables, changes: &[(&OsStr, Option<&OsStr>)]) -> Result<Strings, Errno> {
+    let mut variables: BTreeMap<&OsStr, &OsStr> = inherited.iter().map(|(name, value)| (&**name, &**value)).collect();
+    for &(name, value) in changes {
         match value {
-            Some(value) => drop(variables.insert(name.to_owned(), value.to_owned())),
-            None => drop(variables.remove(name)),
-        }
+            Some(value) => variables.insert(name, value),
+            None => variables.remove(name),
+        };
     }
-    Strings::new(variables.iter().map(|(name, value)| [name.as_bytes(), b"=", value.as_bytes()].concat()))
+
+    let assignments: Vec<_> = variables.iter().map(|(name, value)| [name.as_bytes(), b"=", value.as_bytes()]).collect();
+    Strings::new(&assignments)
 }
 
 /// Moves a descriptor to a number above 2, because the standard streams replace the first three.
@@ -90,14 +112,14 @@ pub(crate) fn write_numbers<const N: usize>(pipe: RawFd, numbers: [c_int; N]) {
 }
 
 impl Executable {
-    /// Prepares a program. `environment` has changes that come before its own. Also returns the pipes from which its output and its
+    /// Prepares a program, whose environment changes the `inherited` one. Also returns the pipes from which its output and its
     /// errors can be read.
     ///
     /// # Errors
     /// A text contains a NUL, or there are no descriptors left.
     pub(crate) fn new(
         program: Program<'_>,
-        environment: &[(String, Option<String>)],
+        inherited: &Variables,
         file_limits: Option<(rlim_t, rlim_t)>,
     ) -> Result<(Executable, [OwnedFd; 2]), Errno> {
         let ((out, out_writer), (err, err_writer)) = (pipe()?, pipe()?);
@@ -108,11 +130,11 @@ impl Executable {
         };
         let path = program.path.as_os_str().as_bytes();
         let arguments = [path].into_iter().chain(program.arguments.iter().map(|argument| argument.as_bytes()));
-        let common = environment.iter().map(|(name, value)| (OsStr::new(name), value.as_deref().map(OsStr::new)));
+        let arguments: Vec<_> = arguments.map(|argument| [argument]).collect();
         let executable = Executable {
             path: CString::new(path).map_err(|_| Errno::EINVAL)?,
-            arguments: Strings::new(arguments.map(<[u8]>::to_vec))?,
-            environment: self::environment(common.chain(program.environment.iter().copied()))?,
+            arguments: Strings::new(&arguments)?,
+            environment: environment(inherited, program.environment)?,
             // As upstream does, stay root if that is the user. A user namespace would refuse to set the groups.
             user: program.user.filter(|ids| *ids != (0, 0)),
             file_limits,
@@ -189,6 +211,24 @@ impl Executable {
             *libc::__errno_location()
         }
     }
+}
+
+/// Copies this process with its calling thread only. The copy sends `exit_signal` when it ends, unless that is 0. Returns 0 in the
+/// copy, the copy's id here, and -1 after an error.
+///
+/// Unlike fork(3), this does not prepare the C library for use in the copy, which would cost about 20 page faults.
+///
+/// # Safety
+/// The copy only makes system calls until it exits or becomes another program.
+pub(crate) unsafe fn copy_process(exit_signal: c_int) -> c_long {
+    const SAME_STACK: c_long = 0;
+
+    // The other arguments are 0, so that their order, which differs between more architectures, does not matter.
+    let flags = c_long::from(exit_signal);
+    let [first, second] = if cfg!(target_arch = "s390x") { [SAME_STACK, flags] } else { [flags, SAME_STACK] };
+
+    // SAFETY: clone(2) without CLONE_VM copies the memory; the copy keeps to this function's contract
+    unsafe { libc::syscall(libc::SYS_clone, first, second, 0, 0, 0) }
 }
 
 /// Calls a function while all signals are blocked in this thread. New processes inherit that, so that none of this process's handlers

@@ -5,16 +5,19 @@
 //! library's process that sends no SIGCHLD and that waitpid(2) without `__WALL` does not see.
 
 use crate::descriptors;
-use crate::executable::{Executable, pipe, read_number, with_signals_blocked, write_numbers};
+use crate::executable::{Executable, copy_process, pipe, read_number, with_signals_blocked, write_numbers};
 use crate::program::{Exit, Program};
 use nix::errno::Errno;
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
 use nix::unistd::Pid;
-use std::ffi::c_long;
+use std::ffi::c_int;
 use std::os::fd::{AsRawFd, OwnedFd, RawFd};
 
 /// The waiter's name in the process list, with its NUL.
 const NAME: &[u8; 13] = b"agent-waiter\0";
+
+/// The exit signal of processes that end unnoticed.
+const NO_SIGNAL: c_int = 0;
 
 /// A running program with its waiter and pipes.
 pub(crate) struct Started {
@@ -43,7 +46,7 @@ struct Prepared {
 /// The error of a system call, execve(2) included.
 pub(crate) fn start(program: Program<'_>) -> Result<Started, Errno> {
     let ((report, report_writer), (failure, failure_writer)) = (pipe()?, pipe()?);
-    let (executable, streams) = Executable::new(program, &[], None)?;
+    let (executable, streams) = Executable::new(program, &std::env::vars_os().collect(), None)?;
     let prepared = Prepared { executable, report: report_writer.as_raw_fd(), failure: failure_writer.as_raw_fd() };
     let waiter = start_waiter(&prepared)?;
     drop((prepared, report_writer, failure_writer));
@@ -78,22 +81,11 @@ pub(crate) fn reap_waiter(waiter: Pid) {
     {}
 }
 
-/// Copies this process with its calling thread only. The copy sends no signal when it ends. Returns 0 in the copy, the
-/// copy's id here, and -1 after an error.
-///
-/// # Safety
-/// The copy only makes system calls until it exits or becomes another program.
-unsafe fn copy_process() -> c_long {
-    // Without flags all arguments are 0, so that their order, which differs between architectures, does not matter.
-    // SAFETY: clone(2) without CLONE_VM copies the memory; the copy keeps to this function's contract
-    unsafe { libc::syscall(libc::SYS_clone, 0, 0, 0, 0, 0) }
-}
-
 /// Forks the waiter with all signals blocked, and returns its process id. The waiter starts the program.
 fn start_waiter(prepared: &Prepared) -> Result<Pid, Errno> {
     let copied = with_signals_blocked(|| {
         // SAFETY: the copy runs `wait_for_program` only, which makes system calls and exits
-        let copied = unsafe { copy_process() };
+        let copied = unsafe { copy_process(NO_SIGNAL) };
         if copied == 0 {
             wait_for_program(prepared);
         }
@@ -110,7 +102,7 @@ fn wait_for_program(prepared: &Prepared) -> ! {
     unsafe {
         // otherwise the kernel would reap the program where this process ignores SIGCHLD
         libc::signal(libc::SIGCHLD, libc::SIG_DFL);
-        let program = copy_process();
+        let program = copy_process(NO_SIGNAL);
         if program == 0 {
             prepared.executable.exec_or_report(prepared.failure);
         }
