@@ -126,5 +126,10 @@ fn start_daemons(host: &Host, daemons: Daemons, side: Side, stage: &Stage) -> io
 
     let manager = pacemaker::cib_manager(host, CIB_MANAGER_PATH, Stdio::null())?;
     pacemaker::await_changes(host)?;
-    Ok(vec![corosync, manager, pacemaker::executor(host, EXECUTOR_PATH)?, pacemaker::fencer(host, FENCER_PATH, &["-c"])?])
+    Ok(vec![
+        corosync,
+        manager,
+        pacemaker::executor(host, EXECUTOR_PATH)?,
+        pacemaker::fencer(host, FENCER_PATH, &["-c"])?,
+    ])
 }
