@@ -275,8 +275,9 @@ impl Client {
 
     /// Spins briefly for an event, if that is likely to pay. For callers that block on [`Client::event_fds`] themselves.
     pub fn spin_for_event(&self) {
-        if let Transport::Rings(rings) = &self.transport {
-            rings.spin_for_event();
+        match &self.transport {
+            Transport::Rings(rings) => _ = rings.spin_for_event(),
+            Transport::Datagrams(datagrams) => datagrams.spin_for_event(),
         }
     }
 

@@ -238,6 +238,13 @@ impl Connection {
     /// Receives the next request into `message`, which is cleared first. After [`Received::Empty`] the descriptor becomes
     /// readable for the next one.
     pub fn receive(&mut self, message: &mut Vec<u8>) -> Result<Received, Violation> {
+        if let Transport::Datagrams(datagrams) = &mut self.transport
+            && datagrams.was_last_request()
+        {
+            self.stats.recv_retries += 1;
+            return Ok(Received::Empty);
+        }
+
         match self.try_receive(message)? {
             Received::Empty => {}
             received => return Ok(received),

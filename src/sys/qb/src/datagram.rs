@@ -5,7 +5,7 @@ use core_qb::control::{Channel, SIZE};
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use nix::sys::socket::{
-    AddressFamily, MsgFlags, SockFlag, SockType, UnixAddr, getsockopt, recv, sendmsg, setsockopt, socket, sockopt,
+    AddressFamily, MsgFlags, SockFlag, SockType, UnixAddr, getsockopt, sendmsg, setsockopt, socket, sockopt,
 };
 use std::fs::File;
 use std::io::{self, IoSlice};
@@ -42,6 +42,11 @@ impl Control {
         self.0.signed(channel.sent()).fetch_sub(1, Ordering::Relaxed);
     }
 
+    /// Returns whether a channel seems to have a message. This is only a hint: a sender counts its message after it has sent it.
+    pub(crate) fn has_message(&self, channel: Channel) -> bool {
+        self.0.signed(channel.sent()).load(Ordering::Relaxed) > 0
+    }
+
     /// Returns the server's flow control of requests.
     pub(crate) fn flow_control(&self) -> &AtomicI32 {
         self.0.signed(Channel::Request.flow_control())
@@ -63,29 +68,23 @@ pub(crate) fn new(max_message: usize) -> nix::Result<OwnedFd> {
 
 /// Sends one message that consists of `parts`.
 pub(crate) fn send(socket: &OwnedFd, parts: &[&[u8]]) -> nix::Result<()> {
-    let parts: Vec<IoSlice> = parts.iter().map(|part| IoSlice::new(part)).collect();
+    const FLAGS: MsgFlags = MsgFlags::MSG_NOSIGNAL;
+
     loop {
-        match sendmsg::<UnixAddr>(socket.as_raw_fd(), &parts, &[], MsgFlags::MSG_NOSIGNAL, None) {
-            Err(Errno::EINTR) => {}
-            result => return result.map(drop),
+        let sent = if let [whole] = parts {
+            // send(2) is cheaper
+            nix::sys::socket::send(socket.as_raw_fd(), whole, FLAGS)
+        } else {
+            let parts: Vec<IoSlice> = parts.iter().map(|part| IoSlice::new(part)).collect();
+            sendmsg::<UnixAddr>(socket.as_raw_fd(), &parts, &[], FLAGS, None)
+        };
+        if sent != Err(Errno::EINTR) {
+            return sent.map(drop);
         }
     }
 }
 
-/// Returns whether a connected socket's other end has room for a message.
-pub(crate) fn has_room(socket: &OwnedFd) -> bool {
-    let mut polled = [PollFd::new(socket.as_fd(), PollFlags::POLLOUT)];
-    // the next call reports errors
-    poll(&mut polled, PollTimeout::ZERO) != Ok(0)
-}
-
-/// Returns the length of the next message without removing it. `EAGAIN` if there is none.
-pub(crate) fn next_length(socket: &OwnedFd) -> nix::Result<usize> {
-    let flags = MsgFlags::MSG_PEEK | MsgFlags::MSG_TRUNC | MsgFlags::MSG_DONTWAIT;
-    loop {
-        match recv(socket.as_raw_fd(), &mut [], flags) {
-            Err(Errno::EINTR) => {}
-            result => return result,
-        }
-    }
+/// Returns whether a descriptor has one of `events` now. Also true after an error, which the next call on it reports.
+pub(crate) fn is_ready(fd: &OwnedFd, events: PollFlags) -> bool {
+    poll(&mut [PollFd::new(fd.as_fd(), events)], PollTimeout::ZERO) != Ok(0)
 }

@@ -3,12 +3,15 @@
 mod common;
 
 use common::{Echo, leftovers};
+use core_qb::control::Channel;
 use nix::sys::socket::{Shutdown, shutdown};
+use std::fs::File;
 use std::os::fd::AsRawFd;
+use std::os::unix::fs::FileExt;
 use std::path::PathBuf;
 use std::process::Command;
 use std::sync::Mutex;
-use sys_qb::{Accept, Client, Errno, Server, TransportType};
+use sys_qb::{Accept, Client, Errno, Received, Server, TransportType};
 
 /// The tests check all of this process's files, so only one of them may run at a time.
 static ONE_TEST: Mutex<()> = Mutex::new(());
@@ -141,4 +144,68 @@ fn calls_fail_after_the_end_of_the_server() {
     assert_eq!(client.send(&[&[0; 16]]), Err(Errno::ENOTCONN));
     assert_eq!(client.event(&mut [0; 16], -1), Err(Errno::ENOTCONN));
     assert_eq!(Client::connect("systole-nobody", 1 << 16).err(), Some(Errno::ECONNREFUSED));
+}
+
+#[test]
+fn datagrams_sent_before_a_disconnect_are_received() {
+    let _lock = lock();
+    let name = format!("systole-last-words-{}", std::process::id());
+    let server = Server::bind(&name, TransportType::Socket).unwrap();
+    let connecting = std::thread::spawn(move || Client::connect(&name, 1 << 16).unwrap());
+    let mut handshake = std::iter::repeat_with(|| server.accept().unwrap()).flatten().next().unwrap();
+    while handshake.progress().unwrap().is_none() {}
+    let mut connection = handshake.accept(Accept::default()).unwrap();
+    let client = connecting.join().unwrap();
+
+    let mut request = Vec::new();
+    assert_eq!(connection.receive(&mut request), Ok(Received::Empty));
+
+    client.send(&[&[1; 32]]).unwrap();
+    client.send(&[&[2; 16]]).unwrap();
+    drop(client);
+    for expected in [&[1; 32][..], &[2; 16]] {
+        assert_eq!(connection.receive(&mut request), Ok(Received::Message));
+        assert_eq!(request, expected);
+    }
+    assert_eq!(connection.receive(&mut request), Ok(Received::Closed));
+}
+
+#[test]
+fn wrong_counts_in_the_control_file_neither_hide_nor_invent_datagrams() {
+    let _lock = lock();
+    let echo = Echo::start_with("counts", TransportType::Socket);
+    let client = Client::connect(&echo.name, 1 << 16).unwrap();
+
+    let start = format!("qb-{}-", std::process::id());
+    let mut directories = std::fs::read_dir("/dev/shm").unwrap().flatten();
+    let directory = directories.find(|entry| entry.file_name().to_string_lossy().starts_with(&start)).unwrap();
+    let control = File::options().write(true).open(directory.path().join(format!("qb-control-{}", echo.name))).unwrap();
+
+    let mut buffer = [0; 16];
+    for count in [1000_i32, -1000] {
+        for channel in [Channel::Request, Channel::Response, Channel::Event] {
+            control.write_all_at(&count.to_ne_bytes(), channel.sent() as u64).unwrap();
+        }
+
+        // in a series of calls, both ends spin
+        for byte in 1..=100 {
+            assert_eq!(client.call(&[&[byte; 16]], &mut buffer, 5000), Ok(16));
+            assert_eq!(buffer, [byte; 16]);
+            assert_eq!(client.event(&mut buffer, 5000), Ok(16));
+        }
+        assert_eq!(client.wait_for_event(1), Err(Errno::EAGAIN));
+        assert_eq!(client.receive(&mut buffer, 1), Err(Errno::ETIMEDOUT));
+    }
+}
+
+#[test]
+fn a_datagram_that_exceeds_the_buffer_fails_only_its_own_call() {
+    let _lock = lock();
+    let echo = Echo::start_with("too-long", TransportType::Socket);
+    let client = Client::connect(&echo.name, 1 << 16).unwrap();
+
+    let mut reply = [0; 16];
+    assert_eq!(client.call(&[&[1; 17]], &mut reply, 5000), Err(Errno::ENOBUFS));
+    assert_eq!(client.call(&[&[2; 16]], &mut reply, 5000), Ok(16));
+    assert_eq!(reply, [2; 16]);
 }

@@ -1,10 +1,11 @@
 //! The client's end of datagram sockets.
 
 use super::POLL_INTERVAL;
-use super::setup_socket::SetupSocket;
+use super::setup_socket::{SPIN_TIME, SetupSocket};
 use super::socket::Socket;
 use crate::address;
 use crate::datagram::{self, Control};
+use crate::spin::SeriesSpin;
 use core_qb::control::{Channel, EVENT, EVENT_TX, REQUEST, RESPONSE};
 use nix::errno::Errno;
 use nix::sys::socket::{MsgFlags, bind, connect, recv};
@@ -24,6 +25,7 @@ pub(super) struct Datagrams {
     events: Socket,
     control: Control,
     control_path: PathBuf,
+    spin: SeriesSpin,
 }
 
 impl Datagrams {
@@ -37,6 +39,7 @@ impl Datagrams {
             events: open_socket(base, EVENT, EVENT_TX, max_message)?,
             control: Control::open(&file).map_err(errno)?,
             control_path: control_path.into(),
+            spin: SeriesSpin::new(),
         })
     }
 
@@ -64,6 +67,10 @@ impl Datagrams {
     /// no limit), `ENOTCONN` if the connection is lost.
     pub(super) fn receive(&self, setup: &SetupSocket, reply: &mut [u8], timeout: i32) -> Result<usize, Errno> {
         let until = u64::try_from(timeout).ok().map(|timeout| Instant::now() + Duration::from_millis(timeout));
+        if timeout != 0 {
+            self.spin.spin_until(SPIN_TIME, || self.control.has_message(Channel::Response));
+        }
+
         loop {
             match self.try_receive(&self.calls, Channel::Response, reply) {
                 Err(Errno::EAGAIN) => {}
@@ -95,17 +102,32 @@ impl Datagrams {
 
     /// Waits as [`Datagrams::receive_event`] does, but leaves the event on its socket.
     pub(super) fn wait_for_event(&self, setup: &SetupSocket, timeout: i32) -> Result<(), Errno> {
+        if timeout != 0 {
+            self.spin_for_event();
+        }
         setup.wait_until_readable(&self.events, timeout)
     }
 
+    /// Spins briefly for an event, if that is likely to pay. Only the socket shows whether there is one.
+    pub(super) fn spin_for_event(&self) {
+        let has_event = || self.control.has_message(Channel::Event);
+        if !has_event() {
+            self.spin.spin_until(SPIN_TIME, has_event);
+        }
+    }
+
     /// Receives the next message without waiting, and returns its length. `EAGAIN` if there is none. If it is too long
-    /// for `out`, it stays, and the error is `ENOBUFS`.
+    /// for `out`, it is lost, and the error is `ENOBUFS`.
     fn try_receive(&self, socket: &OwnedFd, channel: Channel, out: &mut [u8]) -> Result<usize, Errno> {
-        let length = datagram::next_length(socket)?;
-        let room = out.get_mut(..length).ok_or(Errno::ENOBUFS)?;
-        let length = recv(socket.as_raw_fd(), room, MsgFlags::MSG_DONTWAIT)?;
+        let length = loop {
+            match recv(socket.as_raw_fd(), out, MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_TRUNC) {
+                Err(Errno::EINTR) => {}
+                received => break received?,
+            }
+        };
+
         self.control.count_received(channel);
-        Ok(length)
+        if length > out.len() { Err(Errno::ENOBUFS) } else { Ok(length) }
     }
 
     /// Removes the control file, as libqb's clients do even if the server is alive.

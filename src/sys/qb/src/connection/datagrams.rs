@@ -11,10 +11,12 @@ use crate::datagram::{self, Control};
 use crate::ring::{Ownership, ReadError, create_file};
 use core_qb::control::{Channel, EVENT, EVENT_TX, REQUEST, RESPONSE, SIZE};
 use nix::errno::Errno;
+use nix::poll::PollFlags;
 use nix::sys::epoll::{Epoll, EpollCreateFlags, EpollEvent, EpollFlags};
 use nix::sys::socket::{
     ControlMessageOwned, MsgFlags, SockaddrLike, UnixAddr, UnixCredentials, bind, connect, recvmsg, setsockopt, sockopt,
 };
+use std::cell::RefCell;
 use std::io::{self, IoSliceMut};
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::path::Path;
@@ -23,6 +25,11 @@ use std::sync::atomic::Ordering;
 
 /// Maximum number of foreign messages that are discarded in a row: more than a socket's queue holds.
 const FOREIGN_MAX: usize = 4096;
+
+thread_local! {
+    /// Room for the longest request of any client. Copying a request out of it is cheaper than asking for its length first.
+    static INBOX: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
+}
 
 /// A client's datagram sockets and control file.
 #[derive(Debug)]
@@ -36,6 +43,8 @@ pub(super) struct Datagrams {
     client: (i32, u32),
     /// Whether a message with these ids came from the client's address.
     is_proven: bool,
+    /// Whether a request was received since [`Datagrams::was_last_request`] was called.
+    has_received: bool,
 }
 
 /// A socket that is connected to the client's socket once that exists.
@@ -75,7 +84,7 @@ impl ClientSocket {
         // the client is about to bind its socket, or is gone, which is about to be noticed
         self.connect().map_err(|_| SendError::Full)?;
         // the kernel copies a message before it checks for room
-        if self.is_full && !datagram::has_room(&self.socket) {
+        if self.is_full && !datagram::is_ready(&self.socket, PollFlags::POLLOUT) {
             return Err(SendError::Full);
         }
         let sent = datagram::send(&self.socket, parts);
@@ -107,7 +116,15 @@ impl Datagrams {
             ready.add(fd, EpollEvent::new(EpollFlags::EPOLLIN, 0))?;
         }
         let events = ClientSocket::new(base, (EVENT_TX, EVENT), max_message)?;
-        Ok(Datagrams { ready: Arc::new(ready.0), requests, events, control, client, is_proven: false })
+        Ok(Datagrams {
+            ready: Arc::new(ready.0),
+            requests,
+            events,
+            control,
+            client,
+            is_proven: false,
+            has_received: false,
+        })
     }
 
     /// Returns a descriptor that is readable when a request waits or the client has disconnected.
@@ -115,37 +132,52 @@ impl Datagrams {
         &self.ready
     }
 
+    /// Returns whether a request was just received, and neither another one nor the end of the connection has followed. That is
+    /// the usual case, and takes one system call instead of one for each socket.
+    pub(super) fn was_last_request(&mut self) -> bool {
+        std::mem::take(&mut self.has_received) && !datagram::is_ready(&self.ready, PollFlags::POLLIN)
+    }
+
     /// Receives the next request into `out` without waiting, and discards messages of other senders. `Empty` if there
     /// is none; `Corrupt` if it exceeds `max` bytes, the socket fails or the control file was truncated.
     pub(super) fn receive(&mut self, max: usize, out: &mut Vec<u8>) -> Result<(), ReadError> {
         let _ignored = self.requests.connect(); // the client's socket may not exist yet
-        for _ in 0..FOREIGN_MAX {
-            let length = match datagram::next_length(&self.requests.socket) {
-                Ok(length) => length,
-                Err(Errno::EAGAIN) if !self.control.is_broken() => return Err(ReadError::Empty),
-                Err(_) => return Err(ReadError::Corrupt),
-            };
-            out.resize(length.min(max), 0);
-            if !self.receive_from_client(out)? {
-                continue;
+
+        INBOX.with_borrow_mut(|inbox| {
+            if inbox.len() < max {
+                *inbox = vec![0; max];
             }
-            self.control.count_received(Channel::Request);
-            return if length > max || self.control.is_broken() { Err(ReadError::Corrupt) } else { Ok(()) };
-        }
-        Err(ReadError::Empty)
+            let room = &mut inbox[..max];
+
+            for _ in 0..FOREIGN_MAX {
+                let Some(length) = self.receive_from_client(room)? else { continue };
+                self.control.count_received(Channel::Request);
+                if length > max || self.control.is_broken() {
+                    return Err(ReadError::Corrupt);
+                }
+
+                room[..length].clone_into(out);
+                self.has_received = true;
+                return Ok(());
+            }
+            Err(ReadError::Empty)
+        })
     }
 
-    /// Removes the next message from the socket and copies it into `out`. Returns false if it is not from the client,
-    /// or after a signal.
-    fn receive_from_client(&mut self, out: &mut [u8]) -> Result<bool, ReadError> {
+    /// Removes the next message from the socket, copies as much of it as fits into `room`, and returns its whole length. Returns
+    /// `None` if it is not from the client, or after a signal.
+    fn receive_from_client(&mut self, room: &mut [u8]) -> Result<Option<usize>, ReadError> {
         let mut space = nix::cmsg_space!(UnixCredentials);
-        let mut parts = [IoSliceMut::new(out)];
+        let mut parts = [IoSliceMut::new(room)];
         let fd = self.requests.socket.as_raw_fd();
-        let message = match recvmsg::<UnixAddr>(fd, &mut parts, Some(&mut space), MsgFlags::MSG_DONTWAIT) {
+        let flags = MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_TRUNC;
+        let message = match recvmsg::<UnixAddr>(fd, &mut parts, Some(&mut space), flags) {
             Ok(message) => message,
-            Err(Errno::EINTR) => return Ok(false),
+            Err(Errno::EINTR) => return Ok(None),
+            Err(Errno::EAGAIN) if !self.control.is_broken() => return Err(ReadError::Empty),
             Err(_) => return Err(ReadError::Corrupt),
         };
+
         let mut controls = message.cmsgs().map_err(|_| ReadError::Corrupt)?;
         let (pid, uid) = self.client;
         // process 0 stands for all that are not visible from here
@@ -158,7 +190,7 @@ impl Datagrams {
         let is_named = |address: &UnixAddr| address.len() == client.len();
         let is_client = is_proven && message.address.filter(is_named) == Some(client);
         self.is_proven |= is_client;
-        Ok(is_client)
+        Ok(is_client.then_some(message.bytes))
     }
 
     /// Sends a reply without waiting, and counts it in the control file.
