@@ -36,7 +36,7 @@ use run::Signals;
 use startup::{Failed, Ready};
 use std::process::ExitCode;
 use std::rc::Rc;
-use tokio::runtime::Runtime;
+use tokio::runtime::{Builder, LocalOptions, LocalRuntime};
 
 fn main() -> ExitCode {
     // Peers notice a node that is gone. They would not notice a daemon that continues with a half-done change.
@@ -82,7 +82,7 @@ fn run(arguments: &Arguments) -> i32 {
         }
     };
     match configured.prepare(&arguments.lock_file) {
-        Ok(ready) => serve(ready, &runtime, signals),
+        Ok(ready) => serve(ready, runtime, signals),
         Err(failed) => {
             let (Failed(code), mut logger) = *failed;
             log_exit(&mut logger, code)
@@ -91,8 +91,9 @@ fn run(arguments: &Arguments) -> i32 {
 }
 
 /// Creates the event loop. Catches signals from now on, as any process notified of the start may end the daemon.
-fn create_event_loop() -> std::io::Result<(Runtime, Signals)> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+fn create_event_loop() -> std::io::Result<(LocalRuntime, Signals)> {
+    // A `LocalSet` would poll the main loop, with its timer and its signals, for each request and each frame.
+    let runtime = Builder::new_current_thread().enable_all().build_local(LocalOptions::default())?;
     let signals = {
         let _inside = runtime.enter();
         Signals::new()?
@@ -102,7 +103,7 @@ fn create_event_loop() -> std::io::Result<(Runtime, Signals)> {
 
 /// Loads the services and runs the main loop until the daemon ends. Then stores the last ring id and releases the lock
 /// file. Returns the exit code.
-fn serve(ready: Ready, runtime: &Runtime, signals: Signals) -> i32 {
+fn serve(ready: Ready, runtime: LocalRuntime, signals: Signals) -> i32 {
     let Ready { mut engine, mut shell, services, running, links, lock, files, written } = ready;
     if let Err(reason) = engine.load(&mut shell, services) {
         shell.log("SERV", Level::Error, format_args!("{reason}"));
@@ -111,9 +112,8 @@ fn serve(ready: Ready, runtime: &Runtime, signals: Signals) -> i32 {
     startup::log_links(&mut shell.logger, &links);
     engine.start(&mut shell);
     let daemon = Rc::new(Daemon::new(engine, shell));
-    let local = tokio::task::LocalSet::new();
-    let code = local.block_on(runtime, run::run(daemon.clone(), running, signals, written));
-    drop(local);
+    let code = runtime.block_on(run::run(daemon.clone(), running, signals, written));
+    drop(runtime);
 
     // Clients must learn of the end before the daemon waits for its disk and its log.
     let mut logger = daemon.with(|_, shell| {
