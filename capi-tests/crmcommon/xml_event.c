@@ -22,8 +22,10 @@ int main(void)
 	EACH(index, events) {
 		xmlNode *event = tree(events[index]), *result = copy_xml(cib->last);
 
-		/* libcib frees this tree, and with it the copy that tracking keeps */
+		/* libcib frees this tree, and with it the record of its deletions */
+		crm_create_nvpair_xml(result, "i", "n", "v");
 		xml_track_changes(result, NULL, NULL, false);
+		free_xml(result->children);
 		printf("event %zu: %d\n", index, cib_apply_patch_event(event, cib, &result, LOG_DEBUG));
 		TREE(result);
 		free_xml(result);

@@ -20,35 +20,43 @@ static void assert_patch_works(xmlNode *old, xmlNode *new)
 
 int main(void)
 {
-	xmlNode *old, *new, *patch, *first;
+	xmlNode *old, *new, *patch, *update;
 	char *text;
 
 	/* A tree that was never tracked is compared with the source. No call of crm_xml_init() is needed. */
 	assert_patch_works(tree(CIB("<a id='1'/>")), tree(CIB("<a id='2'/>")));
 
-	/* Tracking sees what libxml2's own functions do: a move, a new order of attributes, a new name and a new comment. */
-	old = tree(CIB("<a id='1' x='1' y='2'/><b id='2'/><c id='3'/>"));
+	/* A removed attribute is gone at once. A replacement does not hide the earlier changes of what it replaces. */
+	old = tree(CIB("<a id='1' x='1' y='2'/><b id='2' x='1'/>"));
 	new = copy_xml(old);
 	xml_track_changes(new, NULL, NULL, false);
-	first = new->children;
-	xmlUnsetProp(first, (pcmkXmlStr) "x");
-	xmlSetProp(first, (pcmkXmlStr) "x", (pcmkXmlStr) "1");
-	xmlAddPrevSibling(new->last, xmlNewDocComment(new->doc, (pcmkXmlStr) "c"));
-	xmlAddNextSibling(new->last, first->next);
-	xmlNodeSetName(new->last, (pcmkXmlStr) "d");
+	xml_remove_prop(new->children, "x");
+	assert(crm_element_value(new->children, "x") == NULL);
+	crm_xml_add(new->last, "x", "2");
+	update = tree("<b id='2' x='2' y='3'/>");
+	assert(replace_xml_child(NULL, new, update, FALSE));
+	free_xml(update);
 	assert_patch_works(old, new);
 
-	/* A forbidden change is made, but never becomes a patchset. libxml2 may free a tracked document. */
-	old = tree(CIB("<a id='1'/>"));
+	/* The rules of an earlier user do not count. libxml2 may free a tracked document. */
+	old = tree(CIB("<a id='1'/><b id='2'/><acls><acl_target id='a'><write id='w' tag='a'/></acl_target>"
+		       "<acl_target id='b'><write id='v' tag='b'/></acl_target></acls>"));
 	new = copy_xml(old);
-	xml_track_changes(new, "stranger", NULL, true);
-	assert(crm_xml_add(new->children, "x", "1") != NULL && xml_acl_denied(new));
-	assert(xml_create_patchset(2, old, new, NULL, true) == NULL);
+	xml_track_changes(new, "a", NULL, true);
+	xml_track_changes(new, "b", NULL, true);
+	assert(crm_xml_add(new->children->next, "x", "1") != NULL);
+	assert(crm_xml_add(new->children, "x", "1") == NULL);
 	xmlFreeDoc(new->doc);
+
+	/* A user whose `deny` rule is invalid may change nothing. */
+	new = tree(CIB("<acls><acl_target id='a'><write id='w' tag='cib'/><deny id='d' xpath='//['/></acl_target></acls>"));
+	xml_track_changes(new, "a", NULL, true);
+	assert(crm_xml_add(new, "x", "1") == NULL);
+	free_xml(new);
 
 	/* A patchset that fails changes nothing. */
 	patch = tree("<diff format='2'><change operation='delete' path='/cib/a'/><change operation='move' path='/cib/none'/></diff>");
-	assert(xml_apply_patchset(old, patch, false) != 0 && old->children != NULL);
+	assert(xml_apply_patchset(old, patch, false) != 0 && strcmp((const char *)old->children->name, "a") == 0);
 	free_xml(patch);
 
 	/* A value may be set to a part of itself. Markup after a character that is not ASCII still gives valid XML. */

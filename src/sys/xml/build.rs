@@ -8,9 +8,9 @@ const HEADERS: &str = "#include <libxml/parser.h>\n#include <libxml/relaxng.h>\n
     #include <libxslt/transform.h>\n#include <libxslt/xsltutils.h>\n#include <libxslt/security.h>\n";
 
 const FUNCTIONS: &str = "xmlInitParser|xmlReadFile|xmlReadMemory|xmlFreeDoc|xmlNewDoc|xmlDocSetRootElement|\
-    xmlNewDocNode|xmlNewDocText|xmlNewDocComment|xmlNewCDataBlock|xmlNewProp|xmlSetProp|xmlUnsetProp|xmlAddChild|\
-    xmlDocCopyNode|xmlUnlinkNode|xmlFreeNode|xmlDocGetRootElement|xmlRemoveProp|xmlReplaceNode|xmlNodeSetContent|\
-    xmlDeregisterNodeDefault|xmlGetNodePath|xmlXPath(NewContext|FreeContext|Eval|FreeObject)|\
+    xmlNewDocNode|xmlNewDocText|xmlNewDocComment|xmlNewCDataBlock|xmlSetProp|xmlUnsetProp|xmlAddChild|\
+    xmlDocCopyNode|xmlUnlinkNode|xmlFreeNode|xmlDocGetRootElement|xmlRemoveProp|xmlNodeSetContent|\
+    xmlMemGet|__xml(Register|Deregister)NodeDefaultValue|xmlDeregisterNodeDefault|xmlGetNodePath|xmlXPath(NewContext|FreeContext|Eval|FreeObject)|\
     xml(New|Free)ParserCtxt|xmlCtxt(ReadMemory|GetLastError)|xmlNodeDump|xmlBuffer(Create|Content|Free)|\
     xmlRelaxNG(NewParserCtxt|NewMemParserCtxt|FreeParserCtxt|SetParserStructuredErrors|Parse|Free|NewValidCtxt|FreeValidCtxt|\
     SetValidStructuredErrors|ValidateDoc)|\

@@ -12,6 +12,7 @@ pub mod live;
 mod loader;
 mod messages;
 pub mod node;
+mod plain;
 mod schema;
 mod stylesheet;
 mod tree;

@@ -1,10 +1,15 @@
 //! Converts between libxml2's nodes and Systole's documents, and changes nodes in place.
 //!
-//! libcrmcommon's private data for each node needs no attention here: libcrmcommon has registered functions with libxml2 that
-//! create and free it. Bytes that are not UTF-8 are kept, and values are encoded so that libcrmcommon can write them. Entities,
+//! Changes are not tracked here; see [`crate::live`]. Upstream's libcrmcommon has registered functions with libxml2 that create and
+//! free its private data for each node. Bytes that are not UTF-8 are kept, and values are encoded so that libcrmcommon can write them. Entities,
 //! which pacemaker's parser never creates, and processing instructions are left out.
 
-use crate::{ffi, tree::Tree};
+use crate::{
+    ffi,
+    live::{Node, View},
+    plain,
+    tree::Tree,
+};
 use core_types::text::{from_bytes, resolve_stand_ins, to_bytes};
 use core_xml::{Document, Element, relayable};
 use std::{
@@ -41,8 +46,8 @@ pub fn create(document: &Document) -> Option<NonNull<XmlNode>> {
 /// `top` points to a node of a tree that is not changed meanwhile.
 #[must_use]
 pub unsafe fn read(top: *const XmlNode) -> Option<Document> {
-    // SAFETY: the caller's contract, passed on
-    unsafe { read_reporting(top, |_, _| ()) }
+    // SAFETY: the caller's contract: null or a node
+    unsafe { Node::from_ptr(top.cast_mut()) }?.read()
 }
 
 /// Like [`read`], and also returns the node of each element.
@@ -51,62 +56,13 @@ pub unsafe fn read(top: *const XmlNode) -> Option<Document> {
 /// As for [`read`].
 #[must_use]
 pub unsafe fn read_with_nodes(top: *const XmlNode) -> Option<Read> {
-    let mut nodes = HashMap::new();
-    let remember = |element, node| {
-        nodes.insert(element, node);
-    };
-    // SAFETY: the caller's contract, passed on
-    let document = unsafe { read_reporting(top, remember) }?;
-    Some(Read { document, nodes })
-}
-
-/// Like [`read`], and passes each element with its node to `report`.
-///
-/// # Safety
-/// As for [`read`].
-unsafe fn read_reporting(top: *const XmlNode, mut report: impl FnMut(Element, *mut XmlNode)) -> Option<Document> {
     // SAFETY: the caller's contract: null or a node
-    let node = unsafe { top.as_ref() }?;
-    if node.type_ != ffi::xmlElementType_XML_ELEMENT_NODE {
-        return None;
-    }
-    // SAFETY: an element of a living tree
-    let mut document = Document::new(&unsafe { name(top) });
-    let root = document.root();
-    // SAFETY: the same
-    unsafe { read_attributes(top, &mut document, root) };
-    report(root, top.cast_mut());
-    // The nodes to read, with their parents. There is no recursion, because the tree may have any depth.
-    let mut open = vec![(node.children.cast_const(), root)];
-    while let Some((at, parent)) = open.pop() {
-        // SAFETY: null or a node of the tree
-        let Some(child) = (unsafe { at.as_ref() }) else { continue };
-        open.push((child.next.cast_const(), parent));
-        match child.type_ {
-            ffi::xmlElementType_XML_ELEMENT_NODE => {
-                // SAFETY: an element of a living tree
-                let element = document.append_element(parent, &unsafe { name(at) });
-                // SAFETY: the same
-                unsafe { read_attributes(at, &mut document, element) };
-                report(element, at.cast_mut());
-                open.push((child.children.cast_const(), element));
-            }
-            ffi::xmlElementType_XML_TEXT_NODE => {
-                // SAFETY: a text's content is null or a string
-                document.append_text(parent, &unsafe { text(child.content) });
-            }
-            ffi::xmlElementType_XML_COMMENT_NODE => {
-                // SAFETY: a comment's content is null or a string
-                document.append_comment(parent, &unsafe { text(child.content) });
-            }
-            ffi::xmlElementType_XML_CDATA_SECTION_NODE => {
-                // SAFETY: a section's content is null or a string
-                document.append_cdata(parent, &unsafe { text(child.content) });
-            }
-            _ => {}
-        }
-    }
-    Some(document)
+    let view = View::of_element(unsafe { Node::from_ptr(top.cast_mut()) }?)?;
+
+    // A map that knows its size is filled much faster.
+    let mut nodes = Vec::new();
+    let document = Document::copy_of(&view, |element, node| nodes.push((element, node.as_ptr())));
+    Some(Read { document, nodes: HashMap::from_iter(nodes) })
 }
 
 /// Returns a copy of an element with its attributes and without content. `None` for other nodes.
@@ -116,15 +72,7 @@ unsafe fn read_reporting(top: *const XmlNode, mut report: impl FnMut(Element, *m
 #[must_use]
 pub unsafe fn attributes_of(node: *const XmlNode) -> Option<Document> {
     // SAFETY: the caller's contract: null or a node
-    if unsafe { node.as_ref() }?.type_ != ffi::xmlElementType_XML_ELEMENT_NODE {
-        return None;
-    }
-    // SAFETY: an element of a living tree
-    let mut document = Document::new(&unsafe { name(node) });
-    let root = document.root();
-    // SAFETY: the same
-    unsafe { read_attributes(node, &mut document, root) };
-    Some(document)
+    unsafe { Node::from_ptr(node.cast_mut()) }?.read_attributes()
 }
 
 /// Returns the value of an element's attribute, or `None` if there is no such attribute.
@@ -273,30 +221,14 @@ pub unsafe fn free(node: *mut XmlNode) {
     // SAFETY: xmlDocGetRootElement(): the node's document, where it has one
     let root = if document.is_null() { null_mut() } else { unsafe { ffi::xmlDocGetRootElement(document) } };
     if root == node {
-        // SAFETY: xmlFreeDoc(): its content is no longer used, by the caller's contract
-        unsafe { ffi::xmlFreeDoc(document) };
+        // SAFETY: its content is no longer used, by the caller's contract
+        unsafe { plain::free_document(document) };
     } else {
         // SAFETY: xmlUnlinkNode(), xmlFreeNode(): a node that is no longer used
         unsafe {
             ffi::xmlUnlinkNode(node);
             ffi::xmlFreeNode(node);
         }
-    }
-}
-
-/// Copies all attributes of libxml2's `node` to `element` in `document`.
-///
-/// # Safety
-/// `node` points to an element of a living tree.
-pub(crate) unsafe fn read_attributes(node: *const XmlNode, document: &mut Document, element: Element) {
-    // SAFETY: an element, by the caller's contract
-    let mut at = unsafe { (*node).properties }.cast_const();
-    // SAFETY: null or an attribute of the element
-    while let Some(attribute) = unsafe { at.as_ref() } {
-        // SAFETY: an attribute of a living tree
-        let (name, value) = unsafe { (text(attribute.name), attribute_value(attribute)) };
-        document.set_attribute(element, &name, &value);
-        at = attribute.next;
     }
 }
 

@@ -1,16 +1,20 @@
 //! A document in libxml2's form.
 
-use crate::ffi;
+use crate::{
+    ffi,
+    node::c_text,
+    plain::{Factory, unwrap_allocated},
+};
 use core_types::text::to_bytes;
-use core_xml::{Document, Element, Kind, Step, relayable};
+use core_xml::{Document, Kind, Step, relayable};
 use std::{
     borrow::Cow,
     ffi::CString,
-    ptr::{NonNull, null, null_mut},
+    ptr::{NonNull, null},
 };
 
 /// Maximum nesting depth of a tree: libxml2 uses recursion. Its parser has the same limit.
-const DEPTH_MAX: usize = 256;
+pub(crate) const DEPTH_MAX: usize = 256;
 
 /// The form of attribute values in libxml2's nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,6 +31,15 @@ impl Values {
             Values::Plain => Cow::Borrowed(value),
             Values::Relayable => relayable(value),
         }
+    }
+
+    /// Returns the bytes that a node has for a value.
+    #[inline]
+    fn bytes(self, value: &str) -> Cow<'_, [u8]> {
+        if value.is_ascii() {
+            return Cow::Borrowed(value.as_bytes());
+        }
+        Cow::Owned(to_bytes(&self.encode(value)).into_owned())
     }
 }
 
@@ -99,14 +112,15 @@ impl Drop for Tree {
 
 /// Copies a node and its descendants for the living document `owner`, without a parent. Returns `None` if they have more than
 /// `depth_max` levels.
-pub(crate) fn build_nodes(
-    document: &Document,
-    top: Element,
+pub(crate) fn build_nodes<T: core_xml::Tree>(
+    document: &T,
+    top: T::Node,
     owner: *mut ffi::xmlDoc,
     values: Values,
     depth_max: usize,
 ) -> Option<NonNull<ffi::xmlNode>> {
-    let mut builder = Builder { document, owner, values, text: Vec::new() };
+    // SAFETY: a living document
+    let builder = Builder { document, owner, values, factory: unsafe { Factory::new(owner) } };
     let copy = builder.create_node(top);
     let mut open = vec![copy];
     for step in document.walk(top).skip(1) {
@@ -126,51 +140,33 @@ pub(crate) fn build_nodes(
     Some(copy)
 }
 
-struct Builder<'a> {
-    document: &'a Document,
+struct Builder<'a, T> {
+    document: &'a T,
     owner: *mut ffi::xmlDoc,
     values: Values,
-    /// A buffer for texts that end with NUL, which each call reuses.
-    text: Vec<u8>,
+    factory: Factory,
 }
 
-impl Builder<'_> {
-    /// Returns texts for libxml2, valid until the next call. A NUL, which XML can't contain, ends a text.
-    fn c_strings<const N: usize>(&mut self, texts: [&str; N]) -> [*const u8; N] {
-        self.text.clear();
-        let starts = texts.map(|text| {
-            let start = self.text.len();
-            self.text.extend_from_slice(&to_bytes(text));
-            self.text.push(0);
-            start
-        });
-        starts.map(|start| self.text[start..].as_ptr())
-    }
-
+impl<T: core_xml::Tree> Builder<'_, T> {
     /// Copies one node to libxml2, without parent or children.
-    fn create_node(&mut self, node: Element) -> NonNull<ffi::xmlNode> {
+    fn create_node(&self, node: T::Node) -> NonNull<ffi::xmlNode> {
         let (document, tree) = (self.document, self.owner);
         match document.kind(node) {
             Kind::Element(name) => {
-                let [name] = self.c_strings([name]);
-                // SAFETY: xmlNewDocNode(): a name that ends with NUL; no namespace, no content
-                let element = unwrap_allocated(unsafe { ffi::xmlNewDocNode(tree, null_mut(), name, null()) });
-                for attribute in document.attributes(node) {
-                    let [name, value] = self.c_strings([attribute.name(), &self.values.encode(attribute.value())]);
-                    // SAFETY: xmlNewProp(): the new element, and texts that end with NUL
-                    unwrap_allocated(unsafe { ffi::xmlNewProp(element.as_ptr(), name, value) });
-                }
-                element
+                let attributes = document.attributes(node);
+                let pairs =
+                    attributes.map(|attribute| (to_bytes(attribute.name()), self.values.bytes(attribute.value())));
+                self.factory.element(to_bytes(name), pairs)
             }
             Kind::Text(text) => {
-                let [text] = self.c_strings([text]);
+                let text = c_text(text);
                 // SAFETY: xmlNewDocText(): a text that ends with NUL
-                unwrap_allocated(unsafe { ffi::xmlNewDocText(tree, text) })
+                unwrap_allocated(unsafe { ffi::xmlNewDocText(tree, text.as_ptr().cast()) })
             }
             Kind::Comment(comment) => {
-                let [comment] = self.c_strings([comment]);
+                let comment = c_text(comment);
                 // SAFETY: xmlNewDocComment(): a text that ends with NUL
-                unwrap_allocated(unsafe { ffi::xmlNewDocComment(tree, comment) })
+                unwrap_allocated(unsafe { ffi::xmlNewDocComment(tree, comment.as_ptr().cast()) })
             }
             Kind::Cdata(data) => {
                 let length = i32::try_from(data.len()).unwrap_or(i32::MAX);
@@ -179,9 +175,4 @@ impl Builder<'_> {
             }
         }
     }
-}
-
-/// Unwraps a pointer. libxml2 returns null only without memory, which ends a Rust program, too.
-fn unwrap_allocated<T>(pointer: *mut T) -> NonNull<T> {
-    NonNull::new(pointer).expect("libxml2 gets no memory")
 }

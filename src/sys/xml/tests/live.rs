@@ -1,8 +1,9 @@
-//! Changes of libxml2's trees have the same results as those of documents, although only a part of a tree is read.
+//! Changes of libxml2's trees have the same results as those of documents, and tracking records them.
 
 use core_xml::{Document, Form, Limits};
 use proptest::prelude::*;
-use sys_xml::live::{Baseline, Node, Values, apply_patchset};
+use std::ffi::CString;
+use sys_xml::live::{self, Node, Values};
 
 /// Few names and ids, so that siblings often share them.
 const NAMES: [&str; 2] = ["a", "b"];
@@ -10,6 +11,10 @@ const IDS: [Option<&str>; 3] = [None, Some("1"), Some("2")];
 
 fn parse(text: &str) -> Document {
     Document::parse(text, Limits::default()).expect("valid XML")
+}
+
+fn c_string(text: &str) -> CString {
+    CString::new(text).expect("no NUL")
 }
 
 fn text_of(document: &Document) -> String {
@@ -51,6 +56,23 @@ fn change() -> impl Strategy<Value = String> {
     })
 }
 
+#[test]
+fn a_copy_equals_its_original_also_where_that_is_not_plain() {
+    let text = "<!DOCTYPE a [<!ENTITY e 'x'>]><a v=''>t<b xml:id='i' w='1'><c v='&e;y'/></b><n:d xmlns:n='urn:n' n:v='2'><e/></n:d>\
+                <f v='&lt;' w='&#252;'><!--g--><![CDATA[h]]><?i j?></f></a>";
+    let original = live::parse(text.as_bytes(), None).root.expect("valid XML");
+    let copy = original.copy().expect("a copy");
+    let texts = [original, copy].map(|root| String::from_utf8(root.to_text()).expect("UTF-8"));
+    // SAFETY: not used again
+    unsafe {
+        original.free();
+        copy.free();
+    }
+
+    assert!(texts[0].contains("<c v=\"&e;y\"/></b><n:d xmlns:n=\"urn:n\" n:v=\"2\">"), "{}", texts[0]);
+    assert_eq!(texts[1], texts[0]);
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(3000))]
 
@@ -59,21 +81,65 @@ proptest! {
         let mut document = parse(&format!("<cib>{content}</cib>"));
         let patchset = parse(&format!("<diff format='2'>{}</diff>", changes.concat()));
         let tree = Node::from_document(&document).expect("a flat document");
-        let mut tracked = document.clone();
-        tracked.track();
-        let baseline = Baseline::new(tree, tracked);
+        let patchset_tree = Node::from_document(&patchset).expect("a flat document");
 
         let expected = document.apply(&patchset, false);
-        // SAFETY: the test keeps no other handle than the root's
-        let outcome = unsafe { apply_patchset(tree, patchset, false, Values::Plain) };
+        // SAFETY: the test keeps no other handles than the roots'
+        let outcome = unsafe { tree.apply(patchset_tree, false, Values::Plain) };
         let patched = tree.read().expect("an element");
-        let mut replayed = baseline.document().clone();
-        baseline.replay(tree, &mut replayed);
         // SAFETY: not used again
-        unsafe { tree.free() };
+        unsafe {
+            tree.free();
+            patchset_tree.free();
+        }
 
         prop_assert_eq!(outcome, expected);
         prop_assert_eq!(text_of(&patched), text_of(&document));
-        prop_assert_eq!(text_of(&replayed), text_of(&document), "the baseline finds the same changes");
+    }
+
+    #[test]
+    fn a_tree_tracks_changes_as_a_document_does(content in content(), edits in prop::collection::vec((0..6, 0..200_usize, 0..4_usize), 1..12)) {
+        let old = parse(&format!("<cib>{content}</cib>"));
+        let mut document = old.clone();
+        document.track();
+        let tree = Node::from_document(&old).expect("a flat document");
+        let tracking = tree.track();
+
+        for (number, (kind, place, name)) in edits.into_iter().enumerate() {
+            let mut nodes: Vec<_> = document.walk(document.root()).nodes().zip(tree.walk()).collect();
+            let (element, node) = nodes.swap_remove(place % nodes.len());
+            let name = ["id", "v", "w", "x"][name];
+            let value = number.to_string();
+
+            match kind {
+                0 | 1 if node.is_element() => {
+                    document.set_attribute(element, name, &value);
+                    node.set(&c_string(name), c_string(&value));
+                }
+                2 | 3 if node.is_element() => {
+                    document.remove_attribute(element, name);
+                    node.unset(&c_string(name));
+                }
+                4 if node.is_element() => {
+                    document.append_element_with(element, "new", [("id", value.as_str())]);
+                    node.append_element(c"new").expect("an element").set(c"id", c_string(&value));
+                }
+                _ if node != tree => {
+                    document.remove(element);
+                    // SAFETY: the list of handles is not used again
+                    unsafe { node.free() };
+                }
+                _ => {}
+            }
+        }
+
+        let expected = document.patchset((&old, old.root())).map(|patchset| text_of(&patchset.diff));
+        let found = if tracking.is_dirty() { tracking.patchset(tree).as_ref().map(text_of) } else { None };
+        let next_round = text_of(&tree.track().patchset(tree).expect("a root"));
+        // SAFETY: not used again
+        unsafe { tree.free() };
+
+        prop_assert_eq!(found, expected);
+        prop_assert!(!next_round.contains("<change"), "accepted changes leave no marks");
     }
 }

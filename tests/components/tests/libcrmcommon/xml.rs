@@ -53,6 +53,18 @@ fn changes_patchsets_and_access_rules() {
 }
 
 #[test]
+fn forbidden_changes_are_refused() {
+    let expected = [
+        "crm_xml_add(b, \"x\", \"new\") = NULL",
+        "crm_xml_add(b, \"x\", \"new\") = new",
+        "at the end: denied 1, checked 0",
+        "at the end: denied 0, checked 0",
+        "<change operation='delete'",
+    ];
+    compare("refusals", &["crmcommon"], &[], &expected, &["<change-attr name='z' operation='unset'/>"]);
+}
+
+#[test]
 fn libcib_patches_a_copy() {
     let expected = ["<nodes><node id='1' uname='<ü'/></nodes>", "event 1: 0", "event 2: -207", "event 4: -206"];
     compare("event", &["cib", "crmcommon"], &[], &expected, &[]);

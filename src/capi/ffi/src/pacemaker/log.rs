@@ -14,6 +14,26 @@ unsafe extern "C" {
         tags: u32,
         ...
     );
+    fn qb_log_callsite_get(
+        function: *const c_char,
+        file: *const c_char,
+        format: *const c_char,
+        priority: u8,
+        line: u32,
+        tags: u32,
+    ) -> *const CallSite;
+}
+
+/// The start of `struct qb_log_callsite`.
+#[repr(C)]
+struct CallSite {
+    function: *const c_char,
+    file: *const c_char,
+    format: *const c_char,
+    priority: u8,
+    line: u32,
+    /// A bit for each log that wants the site's lines.
+    targets: u32,
 }
 
 /// Returns the highest level that the program logs, as libcrmcommon knows it. Without libcrmcommon, returns its default,
@@ -82,6 +102,21 @@ impl<'a> Logger<'a> {
     #[must_use]
     pub fn called_from(self, file: Option<&'a CStr>, line: u32, tags: u32) -> Logger<'a> {
         Logger { file: file.unwrap_or(self.file), line, tags, ..self }
+    }
+
+    /// Returns whether any log wants the lines, so that it is worth preparing them.
+    #[must_use]
+    pub fn is_enabled(self) -> bool {
+        let Logger { level, function, file, line, tags } = self;
+        if level == Logger::STDOUT {
+            return true;
+        }
+
+        // SAFETY: qb_log_callsite_get(): strings, which libqb copies; the result is null or lives as long as the log
+        let site = unsafe {
+            qb_log_callsite_get(function.as_ptr(), file.as_ptr(), c"%s".as_ptr(), level, line, tags).as_ref()
+        };
+        site.is_some_and(|site| site.targets != 0)
     }
 
     /// Logs a line.

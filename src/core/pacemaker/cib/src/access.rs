@@ -7,7 +7,7 @@
 use crate::{CibError, merge::Data};
 use bitflags::bitflags;
 use core_cib_model::rules::{limits::denies_all, permission_kind, permission_xpath};
-use core_xml::{Attribute, Document, Element, Step, Touched, XPath, XPathError};
+use core_xml::{Attribute, Document, Element, Step, Touched, Tree, XPath, XPathError};
 use std::{
     cell::RefCell,
     collections::{HashMap, HashSet},
@@ -29,15 +29,37 @@ bitflags! {
     }
 }
 
+impl Marks {
+    /// Returns whether the marks allow writing; `None` without a `write` or a `deny` mark.
+    fn allows_writing(self) -> Option<bool> {
+        self.intersects(Marks::WRITE | Marks::DENY).then_some(!self.contains(Marks::DENY))
+    }
+}
+
 /// A user's rules.
 #[derive(Clone, Debug)]
 pub struct Access {
     user: String,
-    /// Each rule's mode and XPath.
-    rules: Vec<(Marks, Result<XPath, XPathError>)>,
+    rules: Vec<Rule>,
     /// Whether a `deny` rule with an invalid XPath denies all access.
     is_strict: bool,
     decisions: RefCell<Vec<Decision>>,
+}
+
+#[derive(Clone, Debug)]
+struct Rule {
+    mode: Marks,
+    text: String,
+    xpath: Result<XPath, XPathError>,
+}
+
+/// A `write` or `deny` rule, for a caller that evaluates it on another kind of tree.
+#[derive(Clone, Copy, Debug)]
+pub struct WriteRule<'a> {
+    /// The valid XPath of the elements that it applies to.
+    pub xpath: &'a str,
+    /// Whether they may be changed.
+    pub is_allowed: bool,
 }
 
 /// A decision about an element or attribute: the name of the reference's function and the text that it traces.
@@ -107,6 +129,28 @@ impl Access {
         access
     }
 
+    /// Returns the rules that decide about changes. Returns `None` if the user has no rule at all or is locked out, and so may not
+    /// even set the attributes of a new element.
+    #[must_use]
+    pub fn write_rules(&self) -> Option<Vec<WriteRule<'_>>> {
+        let locks_out = |rule: &Rule| rule.xpath.as_ref().is_err_and(|error| self.locks_out(rule.mode, error));
+        if self.rules.is_empty() || self.rules.iter().any(locks_out) {
+            return None;
+        }
+
+        let valid = self.rules.iter().filter(|rule| rule.xpath.is_ok());
+        Some(
+            valid
+                .filter_map(|rule| Some(WriteRule { xpath: &rule.text, is_allowed: rule.mode.allows_writing()? }))
+                .collect(),
+        )
+    }
+
+    /// Returns whether an error in a rule denies the user all access.
+    fn locks_out(&self, mode: Marks, error: &XPathError) -> bool {
+        denies_all(self.is_strict && mode == Marks::DENY, error)
+    }
+
     /// Returns the rules for a change that all nodes perform. Upstream's nodes skip invalid rules, so every node must.
     #[must_use]
     pub fn for_all_nodes(self) -> Access {
@@ -147,7 +191,7 @@ impl Access {
                 _ => continue,
             };
             if let Some(text) = permission_xpath(cib, child) {
-                self.rules.push((marks, XPath::parse(&text)));
+                self.rules.push(Rule { mode: marks, xpath: XPath::parse(&text), text });
             }
         }
     }
@@ -248,14 +292,6 @@ impl Access {
         Ok(Allowed { access: self, marks, known: cib.walk(cib.root()).nodes().collect() })
     }
 
-    /// Returns whether the user may make the changes that `change` makes to a CIB.
-    pub fn allows(&self, mut cib: Document, change: impl FnOnce(&mut Document)) -> bool {
-        cib.track();
-        let allowed = self.evaluate(&cib);
-        change(&mut cib);
-        allowed.and_then(|allowed| allowed.check_changes(&cib)).is_ok()
-    }
-
     /// Returns what the user may do with each element and comment.
     ///
     /// # Errors
@@ -275,10 +311,10 @@ impl Access {
     /// error that [`denies_all`].
     fn mark_elements(&self, cib: &Document) -> Result<HashMap<Element, Marks>, CibError> {
         let mut marks: HashMap<Element, Marks> = HashMap::new();
-        for (mode, xpath) in &self.rules {
+        for Rule { mode, xpath, .. } in &self.rules {
             match xpath.as_ref().map_err(XPathError::clone).and_then(|xpath| xpath.elements(cib)) {
                 Ok(found) => found.into_iter().for_each(|element| *marks.entry(element).or_default() |= *mode),
-                Err(error) if denies_all(self.is_strict && *mode == Marks::DENY, &error) => {
+                Err(error) if self.locks_out(*mode, &error) => {
                     return Err(CibError::Denied);
                 }
                 Err(_) => {}
@@ -416,11 +452,7 @@ impl Allowed<'_> {
 
     /// Returns whether an element's own marks allow writing; `None` if it has neither a `write` nor a `deny` mark.
     fn own_decision(&self, node: Element) -> Option<bool> {
-        match self.marks.get(&node) {
-            Some(marks) if marks.contains(Marks::DENY) => Some(false),
-            Some(marks) if marks.contains(Marks::WRITE) => Some(true),
-            _ => None,
-        }
+        self.marks.get(&node)?.allows_writing()
     }
 
     /// Returns whether the nearest `write` or `deny` mark from `from` upwards allows writing; `None` if there is none.
@@ -435,6 +467,7 @@ impl Allowed<'_> {
 }
 
 /// Returns whether every user may create an element: it has only an `id` and is no access rule.
-fn is_scaffolding(cib: &Document, node: Element) -> bool {
+#[must_use]
+pub fn is_scaffolding<T: Tree>(cib: &T, node: T::Node) -> bool {
     cib.attributes(node).all(|attribute| attribute.name() == "id") && !cib.path(node).contains("/acls/")
 }

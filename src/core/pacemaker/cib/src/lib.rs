@@ -24,7 +24,7 @@ pub mod stored;
 mod transaction;
 mod xpath;
 
-pub use access::{Access, Decision, Permission, Sight};
+pub use access::{Access, Decision, Permission, Sight, WriteRule, is_scaffolding};
 pub use admission::refusal_reason;
 pub use change::{Change, Failure, Origin, Request, Schemas, Upgraded, Versioning};
 pub use diff_log::{lines as patch_lines, lines_for as patch_lines_for};

@@ -4,8 +4,11 @@
 
 use crate::CibError;
 use core_cib_model::{status::names, values::evaluate_increment};
-use core_xml::{ChildIndex, Document, Element, Kind, Limits, Wanted};
-use std::collections::{HashMap, VecDeque};
+use core_xml::{ChildIndex, Document, Editable, Element, Kind, Limits, Wanted};
+use std::{
+    collections::{HashMap, VecDeque},
+    hash::Hash,
+};
 
 /// An element of a request's data.
 pub(crate) type Data<'a> = (&'a Document, Element);
@@ -14,8 +17,8 @@ pub(crate) type Data<'a> = (&'a Document, Element);
 const SEARCHES_MAX: usize = 16;
 
 /// A series of merges into a CIB whose changes are tracked. Nothing else may add to the CIB meanwhile.
-pub(crate) struct Merger {
-    index: ChildIndex,
+pub(crate) struct Merger<Node = Element> {
+    index: ChildIndex<Node>,
     increments: Increments,
 }
 
@@ -29,10 +32,6 @@ pub(crate) enum Increments {
 }
 
 impl Merger {
-    pub(crate) fn new(increments: Increments) -> Merger {
-        Merger { index: ChildIndex::default(), increments }
-    }
-
     /// Merges an element into the first one with the same name and `id`, from `top` down (`update_xml_child()`). Returns
     /// false if there is none.
     pub(crate) fn merge_into_match(
@@ -63,25 +62,6 @@ impl Merger {
         self.add_or_merge(cib, parent, (data, element))
     }
 
-    /// Merges `element` and its descendants into `target` and adds what is missing (`pcmk__xml_update()`). Children match
-    /// by name and `id`, or else `id-ref`.
-    fn merge(&mut self, cib: &mut Document, target: Element, (data, element): Data<'_>) -> Result<(), CibError> {
-        self.merge_attributes(cib, target, (data, element))?;
-        for child in data.children(element) {
-            let Some(name) = data.name(child) else {
-                self.merge_comment(cib, target, (data, child));
-                continue;
-            };
-            let wanted = match (data.id(child), data.attribute(child, "id-ref")) {
-                (None, Some(reference)) => Wanted::WithReference(name, reference),
-                (id, _) => Wanted::element(name, id),
-            };
-            let found = self.index.find(cib, target, wanted).unwrap_or_else(|| cib.append_element(target, name));
-            self.merge(cib, found, (data, child))?;
-        }
-        Ok(())
-    }
-
     /// Adds or merges an element with its descendants (`update_cib_object()`). Its attribute `replace` lists child elements,
     /// separated by commas, that are removed first.
     fn add_or_merge(&mut self, cib: &mut Document, parent: Element, (data, element): Data<'_>) -> Result<(), CibError> {
@@ -103,13 +83,43 @@ impl Merger {
         }
         data.children(element).try_for_each(|child| self.add_or_merge(cib, target, (data, child)))
     }
+}
+
+impl<Node: Copy + Eq + Hash> Merger<Node> {
+    pub(crate) fn new(increments: Increments) -> Self {
+        Merger { index: ChildIndex::default(), increments }
+    }
+
+    /// Merges `element` and its descendants into `target` and adds what is missing (`pcmk__xml_update()`). Children match
+    /// by name and `id`, or else `id-ref`.
+    fn merge(
+        &mut self,
+        cib: &mut impl Editable<Node = Node>,
+        target: Node,
+        (data, element): Data<'_>,
+    ) -> Result<(), CibError> {
+        self.merge_attributes(cib, target, (data, element))?;
+        for child in data.children(element) {
+            let Some(name) = data.name(child) else {
+                self.merge_comment(cib, target, (data, child));
+                continue;
+            };
+            let wanted = match (data.id(child), data.attribute(child, "id-ref")) {
+                (None, Some(reference)) => Wanted::WithReference(name, reference),
+                (id, _) => Wanted::element(name, id),
+            };
+            let found = self.index.find(cib, target, wanted).unwrap_or_else(|| cib.append_element(target, name));
+            self.merge(cib, found, (data, child))?;
+        }
+        Ok(())
+    }
 
     /// Copies the attributes of an element to `target`. Increments such as `score++` start from the existing value. Fails
     /// if `target` gets more attributes than a parser accepts, because the CIB could not be read again.
     fn merge_attributes(
         &mut self,
-        cib: &mut Document,
-        target: Element,
+        cib: &mut impl Editable<Node = Node>,
+        target: Node,
         (data, element): Data<'_>,
     ) -> Result<(), CibError> {
         // Most elements of a history are new, and need no search for their old values.
@@ -130,7 +140,7 @@ impl Merger {
     }
 
     /// Adds a comment, unless the parent has one with the same text, ignoring case. Ignores other kinds of nodes.
-    fn merge_comment(&mut self, cib: &mut Document, target: Element, (data, node): Data<'_>) {
+    fn merge_comment(&mut self, cib: &mut impl Editable<Node = Node>, target: Node, (data, node): Data<'_>) {
         if let Kind::Comment(comment) = data.kind(node)
             && self.index.find(cib, target, Wanted::Comment(comment)).is_none()
         {
@@ -140,12 +150,12 @@ impl Merger {
     }
 }
 
-/// Merges the root of `data` and its descendants into an element, and evaluates increments. The document's changes must be
+/// Merges the root of `data` and its descendants into an element, and evaluates increments. A document's changes must be
 /// tracked.
 ///
 /// # Errors
 /// [`CibError::TooLong`] if an element gets too many attributes.
-pub fn merge_into(document: &mut Document, target: Element, data: &Document) -> Result<(), CibError> {
+pub fn merge_into<T: Editable>(document: &mut T, target: T::Node, data: &Document) -> Result<(), CibError> {
     Merger::new(Increments::Evaluated).merge(document, target, (data, data.root()))
 }
 

@@ -10,6 +10,7 @@ use crate::{
     journal::{Deletion, Journal, Undo},
     node::{Attribute, Element, Kind, Marks},
     storage::{Content, Span},
+    tree::{Tracked, Tree},
     walk::Step,
 };
 use std::collections::HashSet;
@@ -341,6 +342,17 @@ impl Document {
 
     /// Inserts a copy of another document's node and its descendants, before `next` or as the last child of `parent`.
     pub fn insert_copy(&mut self, parent: Element, next: Option<Element>, from: &Document, top: Element) -> Element {
+        self.insert_tree(parent, next, from, top)
+    }
+
+    /// Does the same for a node of any tree.
+    pub(crate) fn insert_tree<T: Tree>(
+        &mut self,
+        parent: Element,
+        next: Option<Element>,
+        from: &T,
+        top: T::Node,
+    ) -> Element {
         let copy = self.copy(from, top);
         self.insert(copy, parent, next, Marks::DIRTY | Marks::COUNTED);
         copy
@@ -417,19 +429,11 @@ impl Document {
             self.release(node);
             return;
         }
-        if !self.node(node).marks.contains(Marks::CREATED) {
-            let position = matches!(self.kind(node), Kind::Comment(_)).then(|| self.old_position(node));
-            self.deletions.push(Deletion { path: self.path(node), position, place: Some((node, parent)) });
+        if let Some(deletion) = self.describe_deletion(node) {
+            self.deletions.push(Deletion { place: Some((node, parent)), ..deletion });
         }
         self.unlink(node);
         self.record_undo(Undo::Unlink { node, parent, next });
-    }
-
-    /// Returns the number of siblings before a node that existed before tracking began.
-    fn old_position(&self, node: Element) -> usize {
-        std::iter::successors(self.previous(node), |sibling| self.previous(*sibling))
-            .filter(|sibling| !self.node(*sibling).marks.contains(Marks::CREATED))
-            .count()
     }
 
     /// Moves a node before a sibling, or after all of them. Does not mark it (see [`Document::mark_moved`]).
@@ -472,15 +476,29 @@ impl Document {
         sorted
     }
 
-    /// Copies a node of another document and its descendants. The copy has no parent.
-    fn copy(&mut self, from: &Document, top: Element) -> Element {
+    /// Copies a node of another tree and its descendants. The copy has no parent.
+    fn copy<T: Tree>(&mut self, from: &T, top: T::Node) -> Element {
+        self.copy_reporting(from, top, |_, _| ())
+    }
+
+    /// Does the same, and passes each element's copy with the original to `report`.
+    pub(crate) fn copy_reporting<T: Tree>(
+        &mut self,
+        from: &T,
+        top: T::Node,
+        mut report: impl FnMut(Element, T::Node),
+    ) -> Element {
         let mut copies: Vec<Element> = Vec::new();
         let mut top_copy = None;
         for step in from.walk(top) {
             match step {
                 Step::Enter(node) => {
-                    let copy = self.allocate(from.kind(node));
-                    self.copy_attributes(copy, from, node);
+                    let kind = from.kind(node);
+                    let copy = self.allocate(kind);
+                    if matches!(kind, Kind::Element(_)) {
+                        self.copy_attributes(copy, from, node);
+                        report(copy, node);
+                    }
                     if let Some(parent) = copies.last() {
                         self.link(copy, *parent, None);
                     }
@@ -492,8 +510,8 @@ impl Document {
         top_copy.expect("a walk leaves its top last")
     }
 
-    /// Gives a new element the attributes of another document's.
-    pub(crate) fn copy_attributes(&mut self, node: Element, from: &Document, element: Element) {
+    /// Gives a new element the attributes of another tree's.
+    pub(crate) fn copy_attributes<T: Tree>(&mut self, node: Element, from: &T, element: T::Node) {
         self.node_mut(node).attributes = self.storage.push_attributes(from.attributes(element));
     }
 

@@ -1,12 +1,13 @@
 //! Finds children by name and id while a document changes, so that many searches below one parent have linear cost.
 
 use crate::{
-    document::Document,
     node::{Element, Kind},
+    tree::Tree,
 };
+use rustc_hash::FxHashMap;
 use std::{
-    collections::{BTreeSet, HashMap},
-    hash::{BuildHasher, RandomState},
+    collections::BTreeMap,
+    hash::{BuildHasher, Hash, RandomState},
 };
 
 /// Number of children that every search visits before it considers an index.
@@ -35,7 +36,7 @@ impl<'a> Wanted<'a> {
     }
 
     /// Returns all searches that match a node.
-    fn all_for(document: &'a Document, node: Element) -> [Option<Wanted<'a>>; 3] {
+    fn all_for<T: Tree>(document: &'a T, node: T::Node) -> [Option<Wanted<'a>>; 3] {
         match document.kind(node) {
             Kind::Element(name) => [
                 Some(Wanted::Named(name)),
@@ -47,13 +48,12 @@ impl<'a> Wanted<'a> {
         }
     }
 
-    fn matches(self, document: &Document, node: Element) -> bool {
+    #[inline]
+    pub(crate) fn matches<T: Tree>(self, document: &T, node: T::Node) -> bool {
         match self {
             Wanted::Named(name) => document.is_named(node, name),
-            Wanted::WithId(name, id) => document.is_named(node, name) && document.id(node) == Some(id),
-            Wanted::WithReference(name, id) => {
-                document.is_named(node, name) && document.attribute(node, "id-ref") == Some(id)
-            }
+            Wanted::WithId(name, id) => document.is_named(node, name) && document.has_value(node, "id", id),
+            Wanted::WithReference(name, id) => document.is_named(node, name) && document.has_value(node, "id-ref", id),
             Wanted::Comment(text) => {
                 matches!(document.kind(node), Kind::Comment(own) if own.eq_ignore_ascii_case(text))
             }
@@ -73,26 +73,32 @@ impl<'a> Wanted<'a> {
 /// An index for one series of tracked changes of a document.
 ///
 /// Call [`ChildIndex::update`] after a child was appended or its attributes changed. Deletions need no call.
-#[derive(Debug, Default)]
-pub struct ChildIndex {
-    long_searches: HashMap<Element, u32>,
-    indexed: HashMap<Element, Siblings>,
+#[derive(Debug)]
+pub struct ChildIndex<Node = Element> {
+    long_searches: FxHashMap<Node, u32>,
+    indexed: FxHashMap<Node, Siblings<Node>>,
+}
+
+impl<Node> Default for ChildIndex<Node> {
+    fn default() -> Self {
+        ChildIndex { long_searches: FxHashMap::default(), indexed: FxHashMap::default() }
+    }
 }
 
 /// The indexed children of one parent.
-#[derive(Debug, Default)]
-struct Siblings {
+#[derive(Debug)]
+struct Siblings<Node> {
     /// A number for each child that increases in document order.
-    ranks: HashMap<Element, usize>,
+    ranks: FxHashMap<Node, usize>,
     next_rank: usize,
-    /// The hash of a search, and the rank and id of a child that matched it once.
-    matches: BTreeSet<(u64, usize, Element)>,
+    /// The children that matched a search once, by its hash and their rank.
+    matches: BTreeMap<(u64, usize), Node>,
     hasher: RandomState,
 }
 
-impl ChildIndex {
+impl<Node: Copy + Eq + Hash> ChildIndex<Node> {
     /// Returns the first child of `parent` that matches.
-    pub fn find(&mut self, document: &Document, parent: Element, wanted: Wanted<'_>) -> Option<Element> {
+    pub fn find(&mut self, document: &impl Tree<Node = Node>, parent: Node, wanted: Wanted<'_>) -> Option<Node> {
         if let Some(siblings) = self.indexed.get_mut(&parent) {
             return siblings.find(document, parent, wanted);
         }
@@ -102,7 +108,7 @@ impl ChildIndex {
             let count = self.long_searches.entry(parent).or_default();
             *count += 1;
             if *count > LONG_SEARCHES_MAX {
-                let siblings = self.indexed.entry(parent).or_default();
+                let siblings = self.indexed.entry(parent).or_insert_with(Siblings::new);
                 document.children(parent).for_each(|child| siblings.add(document, child));
             }
         }
@@ -110,47 +116,49 @@ impl ChildIndex {
     }
 
     /// Records a node that was appended, or whose attributes changed.
-    pub fn update(&mut self, document: &Document, node: Element) {
+    pub fn update(&mut self, document: &impl Tree<Node = Node>, node: Node) {
         if let Some(siblings) = self.siblings_of(document, node) {
             siblings.add(document, node);
         }
     }
 
     /// Records that a node has become the last child.
-    pub(crate) fn move_to_end(&mut self, document: &Document, node: Element) {
+    pub(crate) fn move_to_end(&mut self, document: &impl Tree<Node = Node>, node: Node) {
         if let Some(siblings) = self.siblings_of(document, node) {
             siblings.ranks.remove(&node);
             siblings.add(document, node);
         }
     }
 
-    fn siblings_of(&mut self, document: &Document, node: Element) -> Option<&mut Siblings> {
+    fn siblings_of(&mut self, document: &impl Tree<Node = Node>, node: Node) -> Option<&mut Siblings<Node>> {
         self.indexed.get_mut(&document.parent(node)?)
     }
 }
 
-impl Siblings {
+impl<Node: Copy + Eq + Hash> Siblings<Node> {
+    fn new() -> Self {
+        Siblings { ranks: FxHashMap::default(), next_rank: 0, matches: BTreeMap::new(), hasher: RandomState::new() }
+    }
+
     /// Adds a child under all searches that match it. An unknown child comes after all others.
-    fn add(&mut self, document: &Document, node: Element) {
+    fn add(&mut self, document: &impl Tree<Node = Node>, node: Node) {
         let rank = *self.ranks.entry(node).or_insert(self.next_rank);
         self.next_rank += 1;
         for wanted in Wanted::all_for(document, node).into_iter().flatten() {
-            self.matches.insert((wanted.hash(&self.hasher), rank, node));
+            self.matches.insert((wanted.hash(&self.hasher), rank), node);
         }
     }
 
     /// Returns the first child that matches. Drops the entries of children that were deleted, moved or changed.
-    fn find(&mut self, document: &Document, parent: Element, wanted: Wanted<'_>) -> Option<Element> {
+    fn find(&mut self, document: &impl Tree<Node = Node>, parent: Node, wanted: Wanted<'_>) -> Option<Node> {
         let hash = wanted.hash(&self.hasher);
         loop {
-            let first =
-                *self.matches.range((hash, 0, Element::of_index(0))..).next().filter(|first| first.0 == hash)?;
-            let (_, rank, node) = first;
+            let (&(_, rank), &node) = self.matches.range((hash, 0)..=(hash, usize::MAX)).next()?;
             let is_in_place = document.parent(node) == Some(parent) && self.ranks.get(&node) == Some(&rank);
             if is_in_place && wanted.matches(document, node) {
                 return Some(node);
             }
-            self.matches.remove(&first);
+            self.matches.remove(&(hash, rank));
         }
     }
 }
@@ -158,6 +166,7 @@ impl Siblings {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::document::Document;
     use proptest::prelude::*;
 
     proptest! {

@@ -10,10 +10,10 @@ use crate::{
     journal::Deletion,
     node::{Attribute, Element, Kind, Marks},
     rank_index::RankIndex,
+    tree::Tree,
     walk::Step,
 };
-use rustc_hash::FxHashSet;
-use std::collections::HashMap;
+use std::{collections::HashMap, hash::Hash};
 
 /// Number of children up to which a search visits all of them, because an index would cost more.
 const SHORT_LIST: usize = 8;
@@ -32,11 +32,10 @@ impl Document {
     /// [`Document::touched`] does not contain deleted nodes, because they were never part of this document.
     pub fn infer_changes(&mut self, old: &Document, order: AttributeOrder) {
         self.track();
-        let mut found = Comparison::run((old, old.root()), (self, self.root()), order);
-        for deletion in &mut found.deletions {
+        self.mark_differences(Differences::between((old, old.root()), (self, self.root()), order));
+        for deletion in &mut self.deletions {
             deletion.place = None;
         }
-        self.mark_differences(found);
     }
 
     /// Replaces an element, or the whole document, by a copy from another document. With tracking, only the differences count as
@@ -53,7 +52,7 @@ impl Document {
                     self.mark_created(new);
                 }
                 None => {
-                    let found = Comparison::run((self, node), (self, new), AttributeOrder::Significant);
+                    let found = Differences::between((self, node), (self, new), AttributeOrder::Significant);
                     self.mark_differences(found);
                 }
             }
@@ -83,10 +82,12 @@ impl Document {
 
     /// Records the result of a comparison as deletions and marks, as if the changes had been tracked.
     fn mark_differences(&mut self, found: Differences) {
-        self.deletions.extend(found.deletions);
-        for (node, attributes) in found.attributes {
-            self.mark_attributes(node, attributes);
-            self.mark_dirty(node);
+        for Deleted { deletion, node, parent } in found.deleted {
+            self.deletions.push(Deletion { place: Some((node, parent)), ..deletion });
+        }
+        for Modified { new, attributes, .. } in found.modified {
+            self.mark_attributes(new, attributes);
+            self.mark_dirty(new);
         }
         for node in found.created {
             self.mark_created(node);
@@ -95,52 +96,48 @@ impl Document {
     }
 }
 
-/// The differences, which are marked after the comparison, because that reads both trees.
-#[derive(Default)]
-struct Differences {
-    deletions: Vec<Deletion>,
-    attributes: Vec<(Element, Differing)>,
-    created: Vec<Element>,
-    moved: Vec<Element>,
+/// The differences between two trees. They are marked after the comparison, because that reads both.
+#[derive(Debug)]
+pub struct Differences<Node = Element> {
+    /// The old nodes without a match.
+    pub deleted: Vec<Deleted<Node>>,
+    /// The matching elements whose attributes differ.
+    pub modified: Vec<Modified<Node>>,
+    /// The new nodes without a match.
+    pub created: Vec<Node>,
+    /// The new nodes that have another position than their match.
+    pub moved: Vec<Node>,
 }
 
-struct Comparison<'a> {
-    old: &'a Document,
-    new: &'a Document,
-    order: AttributeOrder,
-    found: Differences,
-    /// Elements that were already compared. Only one of several equal children is.
-    compared: FxHashSet<Element>,
+/// A node that only the old tree has.
+#[derive(Debug)]
+pub struct Deleted<Node> {
+    /// Its description for a patchset.
+    pub deletion: Deletion,
+    /// The node of the old tree.
+    pub node: Node,
+    /// The match of its parent in the new tree.
+    pub parent: Node,
 }
 
-/// The key by which elements are matched: name, and `id` if present.
-type Key<'a> = (&'a str, Option<&'a str>);
-
-/// The children of an element in one of the trees, without text.
-pub(crate) struct Side<'a> {
-    document: &'a Document,
-    children: Vec<Element>,
-    /// Index of the first child for each name, and for each name with an `id`. Empty for a short list.
-    first: HashMap<Key<'a>, usize>,
-    /// Index of the children that count for positions.
-    ranks: RankIndex,
+/// An element whose attributes differ between the trees.
+#[derive(Debug)]
+pub struct Modified<Node> {
+    /// The element of the old tree.
+    pub old: Node,
+    /// Its match in the new tree.
+    pub new: Node,
+    /// What differs.
+    pub attributes: Differing,
 }
 
-/// Two matching elements whose children are being compared.
-struct Pair<'a> {
-    old: Side<'a>,
-    new: Side<'a>,
-    /// The new element.
-    parent: Element,
-    /// Number of old children that were compared.
-    done: usize,
-}
-
-impl<'a> Comparison<'a> {
+impl<Node: Copy + Eq + Hash> Differences<Node> {
     /// Compares two matching elements and their descendants.
-    fn run(old: (&'a Document, Element), new: (&'a Document, Element), order: AttributeOrder) -> Differences {
-        let found = Differences::default();
-        let mut comparison = Comparison { old: old.0, new: new.0, order, found, compared: FxHashSet::default() };
+    #[must_use]
+    pub fn between<T: Tree<Node = Node>>(old: (&T, Node), new: (&T, Node), order: AttributeOrder) -> Self {
+        let found = Differences { deleted: Vec::new(), modified: Vec::new(), created: Vec::new(), moved: Vec::new() };
+        let mut comparison = Comparison { old: old.0, new: new.0, order, found };
+
         let mut open = Vec::from_iter(comparison.enter(old.1, new.1));
         while let Some(pair) = open.last_mut() {
             if pair.done == pair.old.children.len() {
@@ -152,37 +149,73 @@ impl<'a> Comparison<'a> {
         }
         comparison.found
     }
+}
 
+struct Comparison<'a, T: Tree> {
+    old: &'a T,
+    new: &'a T,
+    order: AttributeOrder,
+    found: Differences<T::Node>,
+}
+
+/// The key by which elements are matched: name, and `id` if present.
+type Key<'a> = (&'a str, Option<&'a str>);
+
+/// The children of an element in one of the trees, without text.
+pub(crate) struct Side<'a, T: Tree = Document> {
+    document: &'a T,
+    children: Vec<T::Node>,
+    /// Index of the first child for each name, and for each name with an `id`. Empty for a short list.
+    first: HashMap<Key<'a>, usize>,
+    /// Index of the children that count for positions.
+    ranks: RankIndex,
+}
+
+/// Two matching elements whose children are being compared.
+struct Pair<'a, T: Tree> {
+    old: Side<'a, T>,
+    new: Side<'a, T>,
+    /// The new element.
+    parent: T::Node,
+    /// Number of old children that were compared.
+    done: usize,
+    /// Which new children were compared. Of several equal old children, only the first is.
+    is_compared: Vec<bool>,
+}
+
+impl<'a, T: Tree> Comparison<'a, T> {
     /// Compares the attributes of an old element and its new match, and returns the state for comparing their children,
     /// unless neither has any.
-    fn enter(&mut self, before: Element, after: Element) -> Option<Pair<'a>> {
-        self.compared.insert(after);
+    fn enter(&mut self, before: T::Node, after: T::Node) -> Option<Pair<'a, T>> {
         self.compare_attributes(before, after);
         self.old.first_child(before).or(self.new.first_child(after))?;
-        Some(Pair { old: Side::new(self.old, before), new: Side::new(self.new, after), parent: after, done: 0 })
+
+        let new = Side::new(self.new, after);
+        let is_compared = vec![false; new.children.len()];
+        Some(Pair { old: Side::new(self.old, before), new, parent: after, done: 0, is_compared })
     }
 
     /// Looks up the next old child among the new ones. Returns it with its match, unless that was compared already.
     /// Records a deletion if there is no match.
-    fn match_next_old_child(&mut self, pair: &mut Pair<'a>) -> Option<(Element, Element)> {
+    fn match_next_old_child(&mut self, pair: &mut Pair<'a, T>) -> Option<(T::Node, T::Node)> {
         let index = pair.done;
         pair.done += 1;
         let child = pair.old.children[index];
         if let Some(found) = pair.new.find(&pair.old, index) {
-            let found = pair.new.children[found];
-            return (!self.compared.contains(&found)).then_some((child, found));
+            let was_compared = std::mem::replace(&mut pair.is_compared[found], true);
+            return (!was_compared).then_some((child, pair.new.children[found]));
         }
         let comment = matches!(self.old.kind(child), Kind::Comment(_));
         let mut path = self.new.path(pair.parent);
         self.old.write_path_step(child, &mut path);
         let position = comment.then(|| pair.old.ranks.before(index));
-        self.found.deletions.push(Deletion { path, position, place: Some((child, pair.parent)) });
+        self.found.deleted.push(Deleted { deletion: Deletion::new(path, position), node: child, parent: pair.parent });
         pair.old.ranks.remove(index);
         None
     }
 
     /// Records the new children that have no old match, and those whose position changed.
-    fn find_created_and_moved(&mut self, pair: &mut Pair<'a>) {
+    fn find_created_and_moved(&mut self, pair: &mut Pair<'a, T>) {
         for index in 0..pair.new.children.len() {
             let child = pair.new.children[index];
             let Some(found) = pair.old.find(&pair.new, index) else {
@@ -203,8 +236,8 @@ impl<'a> Comparison<'a> {
     }
 
     /// Records the differing attributes of an old element and its new match, if there are any.
-    fn compare_attributes(&mut self, before: Element, after: Element) {
-        if self.old.attributes(before).eq(self.new.attributes(after)) {
+    fn compare_attributes(&mut self, before: T::Node, after: T::Node) {
+        if self.old.has_attributes_of(before, self.new, after) {
             return;
         }
 
@@ -212,18 +245,18 @@ impl<'a> Comparison<'a> {
         let new: Vec<Attribute<'_>> = self.new.attributes(after).collect();
         let differing = Differing::of(&old, &new, self.order);
         if !differing.deleted.is_empty() || differing.marks.iter().any(|marks| !marks.is_empty()) {
-            self.found.attributes.push((after, differing));
+            self.found.modified.push(Modified { old: before, new: after, attributes: differing });
         }
     }
 }
 
 /// The attributes of an element that differ from those of an older one.
-#[derive(Default)]
-pub(crate) struct Differing {
+#[derive(Debug, Default)]
+pub struct Differing {
     /// The marks of the new attributes: those that are new, changed or, if the order is significant, moved are dirty.
-    pub(crate) marks: Vec<Marks>,
+    pub marks: Vec<Marks>,
     /// Names and values of deleted attributes.
-    pub(crate) deleted: Vec<(String, String)>,
+    pub deleted: Vec<(String, String)>,
 }
 
 impl Differing {
@@ -260,13 +293,13 @@ impl Differing {
     }
 }
 
-impl<'a> Side<'a> {
+impl<'a, T: Tree> Side<'a, T> {
     /// Indexes the children of an element by name and `id`. Leaves out text.
-    pub(crate) fn new(document: &'a Document, parent: Element) -> Side<'a> {
-        let is_text = |child: &Element| matches!(document.kind(*child), Kind::Text(_));
-        let children: Vec<Element> = document.children(parent).filter(|child| !is_text(child)).collect();
-        let mut first = HashMap::new();
+    pub(crate) fn new(document: &'a T, parent: T::Node) -> Side<'a, T> {
+        let is_text = |child: &T::Node| matches!(document.kind(*child), Kind::Text(_));
+        let children: Vec<T::Node> = document.children(parent).filter(|child| !is_text(child)).collect();
         let indexed = if children.len() > SHORT_LIST { &children[..] } else { &[] };
+        let mut first = HashMap::with_capacity(indexed.len());
         for (index, child) in indexed.iter().enumerate() {
             if let Some(name) = document.name(*child) {
                 first.entry((name, None)).or_insert(index);
@@ -284,13 +317,13 @@ impl<'a> Side<'a> {
         if self.children.len() > SHORT_LIST {
             return self.first.get(&(name, id)).copied();
         }
-        let has_id = |child: Element| id.is_none() || self.document.id(child) == id;
+        let has_id = |child: T::Node| id.is_none_or(|id| self.document.has_value(child, "id", id));
         self.children.iter().position(|child| self.document.is_named(*child, name) && has_id(*child))
     }
 
     /// Returns the child that matches a node of a document, regardless of positions. Comments match by text only.
-    pub(crate) fn find_like(&self, document: &Document, node: Element) -> Option<Element> {
-        let same = |child: &Element| match (document.kind(node), self.document.kind(*child)) {
+    pub(crate) fn find_like(&self, document: &T, node: T::Node) -> Option<T::Node> {
+        let same = |child: &T::Node| match (document.kind(node), self.document.kind(*child)) {
             (Kind::Comment(one), Kind::Comment(other)) => one.eq_ignore_ascii_case(other),
             (one, other) => one == other,
         };
@@ -301,7 +334,7 @@ impl<'a> Side<'a> {
     }
 
     /// Returns the index of the child that matches a child of the other side.
-    fn find(&self, other: &Side<'_>, index: usize) -> Option<usize> {
+    fn find(&self, other: &Side<'_, T>, index: usize) -> Option<usize> {
         let child = other.children[index];
         match other.document.kind(child) {
             Kind::Element(name) => self.first_with(name, other.document.id(child)),

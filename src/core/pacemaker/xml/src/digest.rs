@@ -8,13 +8,14 @@ use crate::{
     document::Document,
     escape::Escape,
     node::Element,
-    text::{Attributes, Escapes, Form},
+    text::{Attributes, Escapes, Form, has_one_text, write_text},
+    tree::Tree,
 };
 use md5::{Digest, Md5};
 use std::cmp::Ordering;
 
 /// A function that computes one version of digests.
-type Compute = fn(&Document, Element, Escape) -> String;
+type Compute<T> = fn(&T, <T as Tree>::Node, Escape) -> String;
 
 /// Returns the digest for comparisons between nodes ("v2", feature set 3.0.5 and later): of the compact text without
 /// change metadata, with the escapes of the document's feature set.
@@ -31,13 +32,13 @@ pub fn is_cib_digest(document: &Document, node: Element, digest: &str) -> bool {
 
 /// Returns a "v2" digest with a choice of attributes and escapes.
 #[must_use]
-pub fn compact_digest(document: &Document, node: Element, attributes: Attributes, escapes: Escapes) -> String {
+pub fn compact_digest<T: Tree>(document: &T, node: T::Node, attributes: Attributes, escapes: Escapes) -> String {
     digest_of_text(document, node, attributes, escapes.function())
 }
 
 /// Returns the digest for a CIB on disk (`cib.xml.sig`), "v1" without sorting.
 #[must_use]
-pub fn disk_digest(document: &Document, node: Element, escapes: Escapes) -> String {
+pub fn disk_digest<T: Tree>(document: &T, node: T::Node, escapes: Escapes) -> String {
     whole_digest(document, node, escapes.function())
 }
 
@@ -54,46 +55,51 @@ pub fn is_disk_digest(document: &Document, node: Element, digest: &str) -> bool 
 
 /// Returns the digest with the escapes `first`, and then the other ones if they may differ. Computes each only when it is
 /// requested.
-fn all_forms(document: &Document, node: Element, first: Escapes, compute: Compute) -> impl Iterator<Item = String> {
+fn all_forms<T: Tree>(
+    document: &T,
+    node: T::Node,
+    first: Escapes,
+    compute: Compute<T>,
+) -> impl Iterator<Item = String> {
     let functions = first.accepted_functions().into_iter().enumerate();
-    let needed = functions.take_while(move |(index, _)| *index != 1 || !document.has_one_text(node));
+    let needed = functions.take_while(move |(index, _)| *index != 1 || !has_one_text(document, node));
     needed.map(move |(_, escape)| compute(document, node, escape))
 }
 
 /// Returns the "v2" digest: of the compact text without change metadata.
-fn content_digest(document: &Document, node: Element, escape: Escape) -> String {
+fn content_digest<T: Tree>(document: &T, node: T::Node, escape: Escape) -> String {
     digest_of_text(document, node, Attributes::Content, escape)
 }
 
-fn digest_of_text(document: &Document, node: Element, attributes: Attributes, escape: Escape) -> String {
+fn digest_of_text<T: Tree>(document: &T, node: T::Node, attributes: Attributes, escape: Escape) -> String {
     let mut text = String::new();
-    document.write_text(node, Form::Compact, escape, attributes, &mut text);
+    write_text(document, node, Form::Compact, escape, attributes, &mut text);
     md5(&text)
 }
 
 /// Returns the "v1" digest: of the compact text with all attributes, between a space and a newline.
-fn whole_digest(document: &Document, node: Element, escape: Escape) -> String {
+fn whole_digest<T: Tree>(document: &T, node: T::Node, escape: Escape) -> String {
     let mut text = String::from(" ");
-    document.write_text(node, Form::Compact, escape, Attributes::All, &mut text);
+    write_text(document, node, Form::Compact, escape, Attributes::All, &mut text);
     text.push('\n');
     md5(&text)
 }
 
 /// Returns the digest that a patchset contains of the resulting CIB: "v2" if the CIB's feature set is 3.0.5 or later, else "v1".
 #[must_use]
-pub fn patched_digest(cib: &Document, escapes: Escapes) -> String {
+pub fn patched_digest(cib: &impl Tree, escapes: Escapes) -> String {
     let compute = if uses_v2_digest(cib) { content_digest } else { whole_digest };
     compute(cib, cib.root(), escapes.function())
 }
 
 /// Returns whether a digest is this CIB's [`patched_digest`].
-pub(crate) fn is_patched_digest(cib: &Document, digest: &str) -> bool {
-    let compare = if uses_v2_digest(cib) { is_cib_digest } else { is_disk_digest };
-    compare(cib, cib.root(), digest)
+pub(crate) fn is_patched_digest(cib: &impl Tree, digest: &str) -> bool {
+    let compute = if uses_v2_digest(cib) { content_digest } else { whole_digest };
+    all_forms(cib, cib.root(), Escapes::of_cib(cib), compute).any(|own| own.eq_ignore_ascii_case(digest))
 }
 
 /// Returns whether a CIB's `crm_feature_set` is 3.0.5 or later. Returns false if it has none.
-fn uses_v2_digest(cib: &Document) -> bool {
+fn uses_v2_digest(cib: &impl Tree) -> bool {
     let feature_set = cib.attribute(cib.root(), "crm_feature_set");
     feature_set.is_some_and(|set| compare_versions(set, "3.0.5") != Ordering::Less)
 }

@@ -7,6 +7,7 @@ use crate::{
     journal::{Deletion, Journal},
     node::{Attribute, Element, Kind, Marks},
     storage::{Content, Entry, Node, Span, Storage},
+    tree::Tree,
 };
 use std::{collections::HashMap, sync::OnceLock};
 
@@ -41,6 +42,14 @@ impl Document {
         document
     }
 
+    /// Copies a tree whose root is an element. Passes each element's copy with the original to `report`.
+    #[must_use]
+    pub fn copy_of<T: Tree>(tree: &T, report: impl FnMut(Element, T::Node)) -> Document {
+        let mut document = Document::without_root(String::new());
+        document.root = document.copy_reporting(tree, tree.root(), report);
+        document
+    }
+
     /// Creates a document with a text to which nodes can refer. The first node becomes the root.
     pub(crate) fn without_root(text: String) -> Document {
         Document {
@@ -62,6 +71,7 @@ impl Document {
 
     /// Returns the root element.
     #[must_use]
+    #[inline]
     pub fn root(&self) -> Element {
         self.root
     }
@@ -187,15 +197,6 @@ impl Document {
     /// Returns the children that are elements.
     pub fn elements(&self, node: Element) -> impl Iterator<Item = Element> {
         self.children(node).filter(|child| matches!(self.node(*child).content, Content::Element(_)))
-    }
-
-    /// Returns the first child element with this name, or with any.
-    #[must_use]
-    pub fn child(&self, node: Element, name: Option<&str>) -> Option<Element> {
-        self.children(node).find(|child| match name {
-            Some(name) => self.is_named(*child, name),
-            None => self.name(*child).is_some(),
-        })
     }
 
     /// Returns the number of siblings before a node: the `position` in patchsets.

@@ -95,7 +95,7 @@ impl<'a> Excerpt<'a> {
     /// Returns the attributes of new nodes and the changed attributes of others, in the whole document.
     pub fn changed(&self) -> impl Iterator<Item = Attribute<'_>> {
         let whole = self.whole;
-        let is_there = |node: Element| whole.ancestors(node).last() == Some(whole.root());
+        let is_there = |node: Element| whole.is_attached(node);
         let new = self.changes.new.iter().copied().filter(move |node| is_there(*node));
         let altered = self.changes.altered.iter().filter(move |(node, _)| is_there(*node));
         let others = altered.flat_map(|(node, old)| {

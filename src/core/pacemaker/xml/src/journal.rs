@@ -14,6 +14,12 @@ pub struct Deletion {
 }
 
 impl Deletion {
+    /// Creates the deletion of a node that is not known by its handle.
+    #[must_use]
+    pub fn new(path: String, position: Option<usize>) -> Deletion {
+        Deletion { path, position, place: None }
+    }
+
     /// Returns whether this is the deletion of a node.
     #[must_use]
     pub fn is_of(&self, node: Element) -> bool {

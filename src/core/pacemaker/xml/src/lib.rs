@@ -4,7 +4,8 @@
 //! that refer to one text. Changes are tracked as they are made, so that patchsets and reverts only cost as much as the change. The
 //! text of a tree equals the reference's byte for byte, because digests on all nodes depend on it.
 //!
-//! Left to others: files and compression, schemas, access control (core/pacemaker/cib), and libxml2's own nodes (capi).
+//! Left to others: files and compression, schemas, access control (core/pacemaker/cib), and libxml2's own nodes, which
+//! sys/xml presents as a [`Tree`].
 #![forbid(unsafe_code)]
 
 mod builder;
@@ -13,6 +14,7 @@ mod child_index;
 mod compare;
 mod digest;
 mod document;
+mod document_tree;
 mod encoding;
 mod escape;
 mod excerpt;
@@ -21,11 +23,11 @@ mod node;
 mod outline;
 mod parse;
 mod patchset;
-mod path;
 mod rank_index;
 mod repair;
 mod storage;
 mod text;
+mod tree;
 mod unescape;
 mod version;
 mod walk;
@@ -34,7 +36,7 @@ mod xpath;
 pub use builder::{Limits, is_name, sanitize_id, sanitize_name};
 pub use change::Touched;
 pub use child_index::{ChildIndex, Wanted};
-pub use compare::AttributeOrder;
+pub use compare::{AttributeOrder, Deleted, Differences, Differing, Modified};
 pub use digest::{
     cib_digest, compact_digest, disk_digest, disk_digests, is_cib_digest, is_disk_digest, operation_digest,
     patched_digest,
@@ -45,14 +47,16 @@ pub use escape::{
 };
 pub use excerpt::{ChildSelection, Excerpt};
 pub use journal::Deletion;
-pub use node::{Attribute, Element, Kind};
+pub use node::{Attribute, Element, Kind, Marks};
 pub use outline::Outline;
 pub use parse::ParseError;
 pub use patchset::{
-    DIFFERENCE_MARKER, PatchError, PatchPath, Patchset, PathStep, Reach, Version, patch_paths, patch_versions,
-    patch_versions_in, patch_versions_or, v1_changes_configuration,
+    DIFFERENCE_MARKER, PatchError, Patchset, Version, apply_changes, check_patch_digest, check_patch_version,
+    create_patchset, patch_format, patch_versions, patch_versions_in, patch_versions_or, raise_version,
+    v1_changes_configuration,
 };
-pub use text::{Attributes, Escapes, Form};
+pub use text::{Attributes, Escapes, Form, text_of};
+pub use tree::{Editable, Tracked, Tree};
 pub use version::compare_versions;
 pub use walk::{Children, Step, Walk};
 pub use xpath::{Match, XPath, XPathError};

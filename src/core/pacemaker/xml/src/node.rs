@@ -42,8 +42,18 @@ pub struct Attribute<'a> {
 }
 
 impl<'a> Attribute<'a> {
-    pub(crate) fn new(name: &'a str, value: &'a str) -> Attribute<'a> {
+    /// Creates an attribute without marks.
+    #[must_use]
+    #[inline]
+    pub fn new(name: &'a str, value: &'a str) -> Attribute<'a> {
         Attribute { name, value, marks: Marks::empty() }
+    }
+
+    /// Returns the same attribute with these marks.
+    #[must_use]
+    #[inline]
+    pub fn with_marks(self, marks: Marks) -> Attribute<'a> {
+        Attribute { marks, ..self }
     }
 
     /// Returns the attribute's name.
@@ -62,7 +72,7 @@ impl<'a> Attribute<'a> {
 bitflags! {
     /// The changes of a node or attribute since tracking began.
     #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-    pub(crate) struct Marks: u8 {
+    pub struct Marks: u8 {
         /// The node or attribute is new, or the node is inside a new node.
         const CREATED = 1;
         /// The node, attribute or a descendant changed.

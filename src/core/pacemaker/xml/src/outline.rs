@@ -3,11 +3,11 @@
 //! Text is left out. The values of attributes that an element lists in its attribute `hidden` are masked.
 
 use crate::{
-    document::Document,
     escape::{escape_for_old_digest, escape_standard},
-    node::{Element, Kind, Marks},
+    node::{Kind, Marks},
     patchset::DIFFERENCE_MARKER,
     text::{Escapes, is_plain_text},
+    tree::{Tracked, Tree},
     walk::Step,
 };
 
@@ -33,7 +33,7 @@ impl<'a> Outline<'a> {
 
     /// Returns the lines for a node and its descendants.
     #[must_use]
-    pub fn tree(self, document: &Document, top: Element) -> Vec<String> {
+    pub fn tree<T: Tree>(self, document: &T, top: T::Node) -> Vec<String> {
         let mut lines = Vec::new();
         for_each_step(document, top, |step, depth| {
             let tag = match step {
@@ -49,7 +49,7 @@ impl<'a> Outline<'a> {
     /// Returns the lines for a half of a format 1 patchset. Only nodes that are empty, or removed or added as a whole, are
     /// changes: they get `sign` as the second character of the prefix. Their ancestors are shown unless `is_short` is set.
     #[must_use]
-    pub fn half(self, diff: &Document, top: Element, sign: char, is_short: bool) -> Vec<String> {
+    pub fn half<T: Tree>(self, diff: &T, top: T::Node, sign: char, is_short: bool) -> Vec<String> {
         let is_change = |node| diff.first_child(node).is_none() || diff.attribute(node, DIFFERENCE_MARKER).is_some();
         let outline = Outline { shows_markers: false, ..self };
         if !is_short && !is_change(top) {
@@ -69,7 +69,7 @@ impl<'a> Outline<'a> {
 
     /// Returns the lines for the tracked changes from a node down: new nodes, and changed elements with their ancestors.
     #[must_use]
-    pub fn changes(self, document: &Document, top: Element) -> Vec<String> {
+    pub fn changes<T: Tracked>(self, document: &T, top: T::Node) -> Vec<String> {
         let (new, moved) = (self.signed('+'), self.signed('~'));
         let deleted: String = "--".chars().chain(self.prefix.chars().skip(2)).collect();
         let prefix_for = |marks: Marks| match marks {
@@ -81,13 +81,13 @@ impl<'a> Outline<'a> {
         let mut lines = Vec::new();
         for_each_step(document, top, |step, depth| {
             let (Step::Enter(node) | Step::Leave(node)) = step;
-            let marks = document.node(node).marks;
+            let marks = document.marks(node);
             let here = |marks| Outline { prefix: prefix_for(marks), ..self.below(depth) };
             match (step, marks.contains(Marks::CREATED), marks.contains(Marks::DIRTY)) {
                 (Step::Enter(_), true, _) => lines.extend(here(marks).tree(document, node)),
                 (Step::Enter(_), false, true) => {
                     lines.extend(self.start_tag(document, node, false).map(|tag| here(marks).line(&tag)));
-                    let attributes = document.storage.attributes(document.node(node).attributes);
+                    let attributes = document.marked_attributes(node);
                     for attribute in attributes.filter(|attribute| !attribute.marks.is_empty()) {
                         let value = if is_hidden(document, node, attribute.name) { MASK } else { attribute.value };
                         lines.push(here(attribute.marks).line(&format!(" @{}={value}", attribute.name)));
@@ -118,7 +118,7 @@ impl<'a> Outline<'a> {
     }
 
     /// Returns an element's start tag, or a whole comment.
-    fn start_tag(self, document: &Document, node: Element, stays_open: bool) -> Option<String> {
+    fn start_tag<T: Tree>(self, document: &T, node: T::Node, stays_open: bool) -> Option<String> {
         let mut tag = match document.kind(node) {
             Kind::Element(name) => format!("<{name}"),
             Kind::Comment(comment) => return Some(format!("<!--{comment}-->")),
@@ -143,16 +143,16 @@ impl<'a> Outline<'a> {
 /// Shown in place of a hidden value.
 const MASK: &str = "*****";
 
-fn is_hidden(document: &Document, node: Element, attribute: &str) -> bool {
+fn is_hidden<T: Tree>(document: &T, node: T::Node, attribute: &str) -> bool {
     document.attribute(node, "hidden").is_some_and(|hidden| hidden.contains(attribute))
 }
 
-fn end_tag(document: &Document, node: Element) -> Option<String> {
+fn end_tag<T: Tree>(document: &T, node: T::Node) -> Option<String> {
     document.first_child(node).and(document.name(node)).map(|name| format!("</{name}>"))
 }
 
 /// Walks a tree and passes each step with its depth below `top`. Enters a node's children only if `visit` returns true.
-fn for_each_step(document: &Document, top: Element, mut visit: impl FnMut(Step, usize) -> bool) {
+fn for_each_step<T: Tree>(document: &T, top: T::Node, mut visit: impl FnMut(Step<T::Node>, usize) -> bool) {
     let mut depth = 0;
     let mut walk = document.walk(top);
     while let Some(step) = walk.next() {

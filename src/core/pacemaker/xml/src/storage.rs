@@ -17,6 +17,7 @@ pub(crate) struct Span {
 
 impl Span {
     /// Converts a range. A document never has 4 GiB of text or 2^32 attributes, because the length of its text is limited.
+    #[inline]
     pub(crate) fn new(start: usize, end: usize) -> Span {
         let number = |index: usize| u32::try_from(index).expect("a document is shorter than 4 GiB");
         Span { start: number(start), length: number(end - start) }
@@ -70,6 +71,7 @@ pub(crate) struct Entry {
 }
 
 impl Entry {
+    #[inline]
     pub(crate) fn new(name: Span, value: Span) -> Entry {
         Entry { name, value, marks: Marks::empty() }
     }
@@ -139,6 +141,7 @@ impl Storage {
     }
 
     /// Appends a text and returns its range. Equal texts are not shared.
+    #[inline]
     pub(crate) fn push_text(&mut self, text: &str) -> Span {
         let start = self.text.len();
         self.text.push_str(text);

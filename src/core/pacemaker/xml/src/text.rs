@@ -16,6 +16,7 @@ use crate::{
         escape_standard_with_stand_ins,
     },
     node::{Element, Kind},
+    tree::Tree,
     walk::Step,
 };
 use core_types::{Release, text::to_bytes};
@@ -56,7 +57,7 @@ impl Escapes {
 
     /// Returns the escapes of a CIB's feature set, which is that of the oldest node. Without one, they are the legacy ones.
     #[must_use]
-    pub fn of_cib(cib: &Document) -> Escapes {
+    pub fn of_cib(cib: &impl Tree) -> Escapes {
         cib.attribute(cib.root(), "crm_feature_set").map_or(Escapes::Legacy, Escapes::of_feature_set)
     }
 
@@ -90,6 +91,7 @@ const CHANGE_METADATA: [&str; 5] =
     ["crm-debug-origin", "cib-last-written", "update-origin", "update-client", "update-user"];
 
 /// Returns whether an attribute only describes the origin or time of a change.
+#[inline]
 pub(crate) fn is_change_metadata(name: &str) -> bool {
     CHANGE_METADATA.contains(&name)
 }
@@ -104,108 +106,127 @@ impl Document {
     /// Does the same as [`Document::text`] with the escapes of the reader's release.
     #[must_use]
     pub fn text_with(&self, node: Element, form: Form, escapes: Escapes) -> String {
-        let mut text = String::new();
-        self.write_text(node, form, escapes.function(), Attributes::All, &mut text);
-        text
+        text_of(self, node, form, escapes)
     }
 
     /// Returns whether all releases write the same text for a node and its descendants, and so have the same digest.
     #[must_use]
     pub fn has_one_text(&self, node: Element) -> bool {
-        self.attributes_within(node).filter(|attribute| !is_plain_text(attribute.value)).all(|attribute| {
-            let texts = Escapes::Legacy.accepted_functions().map(|escape| {
-                let mut text = String::new();
-                escape(attribute.value, &mut text);
-                text
-            });
-            texts.iter().all(|text| *text == texts[0])
-        })
+        has_one_text(self, node)
     }
 
     /// Returns the document in one line for receivers that do not forward values: with XML's own escapes and the original bytes.
     #[must_use]
     pub fn direct_text(&self) -> Vec<u8> {
         let mut text = String::new();
-        self.write_text(self.root(), Form::Compact, escape_for_any_parser, Attributes::All, &mut text);
+        write_text(self, self.root(), Form::Compact, escape_for_any_parser, Attributes::All, &mut text);
         match to_bytes(&text) {
             Cow::Owned(bytes) => bytes,
             Cow::Borrowed(_) => text.into_bytes(),
         }
     }
+}
 
-    /// Appends a node and its descendants as XML.
-    pub(crate) fn write_text(
-        &self,
-        top: Element,
-        form: Form,
-        escape: Escape,
-        attributes: Attributes,
-        text: &mut String,
-    ) {
-        let is_formatted = form != Form::Compact;
-        let content_only = attributes == Attributes::Content;
-        if top == self.root() {
-            text.reserve(self.storage.text_size());
-        }
-        let mut depth = 0;
-        for step in self.walk(top) {
-            let start = text.len();
-            let indent = |text: &mut String, depth: usize| {
-                if is_formatted {
-                    text.extend(std::iter::repeat_n("  ", depth));
+/// Returns a node and its descendants as XML. Text between elements is left out.
+#[must_use]
+pub fn text_of<T: Tree>(tree: &T, node: T::Node, form: Form, escapes: Escapes) -> String {
+    let mut text = String::new();
+    write_text(tree, node, form, escapes.function(), Attributes::All, &mut text);
+    text
+}
+
+/// See [`Document::has_one_text`].
+pub(crate) fn has_one_text<T: Tree>(tree: &T, top: T::Node) -> bool {
+    let attributes = tree.walk(top).nodes().flat_map(|node| tree.attributes(node));
+    attributes.filter(|attribute| !is_plain_text(attribute.value)).all(|attribute| {
+        let texts = Escapes::Legacy.accepted_functions().map(|escape| {
+            let mut text = String::new();
+            escape(attribute.value, &mut text);
+            text
+        });
+        texts.iter().all(|text| *text == texts[0])
+    })
+}
+
+/// Appends a node and its descendants as XML.
+pub(crate) fn write_text<T: Tree>(
+    tree: &T,
+    top: T::Node,
+    form: Form,
+    escape: Escape,
+    attributes: Attributes,
+    text: &mut String,
+) {
+    let is_formatted = form != Form::Compact;
+    let content_only = attributes == Attributes::Content;
+    if top == tree.root() {
+        text.reserve(tree.text_size());
+    }
+    let mut depth = 0;
+    for step in tree.walk(top) {
+        let start = text.len();
+        let indent = |text: &mut String, depth: usize| {
+            if is_formatted {
+                text.extend(std::iter::repeat_n("  ", depth));
+            }
+        };
+        match step {
+            Step::Enter(node) => {
+                indent(text, depth);
+                let indented = text.len();
+                match tree.kind(node) {
+                    Kind::Text(content) if form == Form::WithText => crate::escape_content(content, text),
+                    kind => write_start(tree, node, kind, escape, text, content_only),
                 }
-            };
-            match step {
-                Step::Enter(node) => {
+                if text.len() == indented {
+                    text.truncate(start);
+                }
+                depth += 1;
+            }
+            Step::Leave(node) => {
+                depth -= 1;
+                if tree.first_child(node).is_some()
+                    && let Some(name) = tree.name(node)
+                {
                     indent(text, depth);
-                    let indented = text.len();
-                    match self.kind(node) {
-                        Kind::Text(content) if form == Form::WithText => crate::escape_content(content, text),
-                        _ => self.write_start(node, escape, text, content_only),
-                    }
-                    if text.len() == indented {
-                        text.truncate(start);
-                    }
-                    depth += 1;
-                }
-                Step::Leave(node) => {
-                    depth -= 1;
-                    if let Some(name) = self.name(node)
-                        && self.first_child(node).is_some()
-                    {
-                        indent(text, depth);
-                        text.extend(["</", name, ">"]);
-                    }
+                    text.extend(["</", name, ">"]);
                 }
             }
-            if is_formatted && text.len() > start {
-                text.push('\n');
-            }
+        }
+        if is_formatted && text.len() > start {
+            text.push('\n');
         }
     }
+}
 
-    /// Writes the start tag of an element, or a whole comment or CDATA section. Writes nothing for text.
-    fn write_start(&self, node: Element, escape: Escape, text: &mut String, content_only: bool) {
-        match self.kind(node) {
-            Kind::Element(name) => {
-                text.extend(["<", name]);
-                for attribute in self.attributes(node) {
-                    if !content_only || !is_change_metadata(attribute.name()) {
-                        text.extend([" ", attribute.name(), "=\""]);
-                        if is_plain_text(attribute.value) {
-                            text.push_str(attribute.value);
-                        } else {
-                            escape(attribute.value, text);
-                        }
-                        text.push('"');
+/// Writes the start tag of an element, or a whole comment or CDATA section. Writes nothing for text.
+fn write_start<T: Tree>(
+    tree: &T,
+    node: T::Node,
+    kind: Kind<'_>,
+    escape: Escape,
+    text: &mut String,
+    content_only: bool,
+) {
+    match kind {
+        Kind::Element(name) => {
+            text.extend(["<", name]);
+            for attribute in tree.attributes(node) {
+                if !content_only || !is_change_metadata(attribute.name()) {
+                    text.extend([" ", attribute.name(), "=\""]);
+                    if is_plain_text(attribute.value) {
+                        text.push_str(attribute.value);
+                    } else {
+                        escape(attribute.value, text);
                     }
+                    text.push('"');
                 }
-                text.push_str(if self.first_child(node).is_some() { ">" } else { "/>" });
             }
-            Kind::Text(_) => {}
-            Kind::Comment(comment) => text.extend(["<!--", comment, "-->"]),
-            Kind::Cdata(data) => text.extend(["<![CDATA[", data, "]]>"]),
+            text.push_str(if tree.first_child(node).is_some() { ">" } else { "/>" });
         }
+        Kind::Text(_) => {}
+        Kind::Comment(comment) => text.extend(["<!--", comment, "-->"]),
+        Kind::Cdata(data) => text.extend(["<![CDATA[", data, "]]>"]),
     }
 }
 
@@ -215,6 +236,7 @@ const fn is_plain(byte: u8) -> bool {
 }
 
 /// Returns whether [`is_plain`] holds for all bytes of a value.
+#[inline]
 pub(crate) fn is_plain_text(value: &str) -> bool {
     plain_length(value.as_bytes()) == value.len()
 }

@@ -1,30 +1,37 @@
 //! Trees of libxml2 that a C program owns, and that are read and changed where they are.
 //!
-//! [`Node`] has the small operations. For larger ones, a [`Mirror`] lends part of a tree to code that works on documents, and a
-//! [`Baseline`] finds out what the program has changed.
+//! [`Node`] has the small operations. For texts, digests, comparisons and patchsets, a private view presents the nodes to core's code
+//! as a [`core_xml::Tree`]. In a document with [`Tracking`], the functions record each change, and refuse those that access rules forbid.
 
-mod attached;
-mod baseline;
-mod branches;
+mod attribute;
 mod compare;
-mod mirror;
+mod difference;
+mod editor;
+mod patchset;
+mod record;
+mod rules;
 mod search;
+mod state;
 mod text;
+mod tracking;
+mod view;
 
-pub use baseline::Baseline;
-pub use mirror::{Mirror, apply_patchset};
+pub use patchset::apply_patchset;
 pub use search::Matches;
-pub use text::{Parsed, initialize, parse};
+pub use text::{Parsed, initialize, parse, parse_without_text};
+pub use tracking::{Changes, Tracking};
+pub(crate) use view::View;
 
 pub use crate::tree::Values;
 use crate::{
     ffi,
     node::{self, XmlNode},
-    tree::Tree,
+    plain::Factory,
+    tree::{DEPTH_MAX, Tree, build_nodes},
 };
 use core_xml::Document;
 use std::{
-    ffi::{CStr, CString, c_char, c_void},
+    ffi::CStr,
     iter::successors,
     ptr::{NonNull, null, null_mut},
 };
@@ -48,6 +55,7 @@ impl Node {
 
     /// Returns the pointer.
     #[must_use]
+    #[inline]
     pub fn as_ptr(self) -> *mut XmlNode {
         self.0.as_ptr()
     }
@@ -70,8 +78,37 @@ impl Node {
     /// Copies this node and its content into a new document.
     #[must_use]
     pub fn copy(self) -> Option<Node> {
-        // SAFETY: xmlDocCopyNode(): a living node, and a document
-        Node::in_new_document(|owner| unsafe { ffi::xmlDocCopyNode(self.as_ptr(), owner, 1) })
+        Node::in_new_document(|owner| self.copy_for(owner).map_or(null_mut(), Node::as_ptr))
+    }
+
+    /// Copies this node and its content for the living document `owner`, without a parent.
+    fn copy_for(self, owner: *mut ffi::xmlDoc) -> Option<Node> {
+        // SAFETY: a living document
+        let factory = unsafe { Factory::new(owner) };
+        // Returns a copy, and the first child that it still lacks.
+        // SAFETY: copy_element(), xmlDocCopyNode(): a living node, and a document
+        let copy_one = |original: Node| unsafe {
+            match factory.copy_element(original.as_ptr()) {
+                Some(copy) => Some((Node(copy), original.first_link())),
+                None => Some((Node::from_ptr(ffi::xmlDocCopyNode(original.as_ptr(), owner, 1))?, None)),
+            }
+        };
+
+        let (top, first) = copy_one(self)?;
+        let mut open = vec![(top, first)];
+        while let Some((parent, next)) = open.last_mut() {
+            let Some(original) = *next else {
+                open.pop();
+                continue;
+            };
+            *next = original.next();
+
+            let Some((copy, first)) = copy_one(original) else { continue };
+            // SAFETY: a new node and a new element of one document
+            unsafe { copy.link(*parent, None) };
+            open.push((copy, first));
+        }
+        Some(top)
     }
 
     /// Creates a document whose root is the node that `create` makes for it.
@@ -83,20 +120,7 @@ impl Node {
         Some(Node(root))
     }
 
-    /// Copies this element and its content into a document. Returns `None` for other nodes.
-    #[must_use]
-    pub fn read(self) -> Option<Document> {
-        // SAFETY: a living node
-        unsafe { node::read(self.as_ptr()) }
-    }
-
-    /// Does the same without the content.
-    #[must_use]
-    pub fn read_attributes(self) -> Option<Document> {
-        // SAFETY: a living node
-        unsafe { node::attributes_of(self.as_ptr()) }
-    }
-
+    #[inline]
     fn kind(self) -> ffi::xmlElementType {
         // SAFETY: all kinds of nodes have this field
         unsafe { (*self.as_ptr()).type_ }
@@ -104,24 +128,28 @@ impl Node {
 
     /// Returns whether this is an element.
     #[must_use]
+    #[inline]
     pub fn is_element(self) -> bool {
         self.kind() == ffi::xmlElementType_XML_ELEMENT_NODE
     }
 
     /// Returns whether this is a comment.
     #[must_use]
+    #[inline]
     pub fn is_comment(self) -> bool {
         self.kind() == ffi::xmlElementType_XML_COMMENT_NODE
     }
 
     /// Returns whether this is text outside of CDATA sections.
     #[must_use]
+    #[inline]
     pub fn is_text(self) -> bool {
         self.kind() == ffi::xmlElementType_XML_TEXT_NODE
     }
 
     /// Returns whether this is the document above a root.
     #[must_use]
+    #[inline]
     pub fn is_document(self) -> bool {
         self.kind() == ffi::xmlElementType_XML_DOCUMENT_NODE
     }
@@ -129,8 +157,14 @@ impl Node {
     /// Returns the name. That of a comment is `comment`, and that of a document or CDATA section is empty.
     #[must_use]
     pub fn name(&self) -> &CStr {
-        // SAFETY: all kinds of nodes have this field: null, or a string that lives as long as the node
-        unsafe { c_str((*self.as_ptr()).name) }.unwrap_or_default()
+        // SAFETY: null, or a string that lives as long as the node
+        unsafe { c_str(self.name_ptr()) }.unwrap_or_default()
+    }
+
+    #[inline]
+    fn name_ptr(self) -> *const u8 {
+        // SAFETY: all kinds of nodes have this field
+        unsafe { (*self.as_ptr()).name }
     }
 
     /// Returns the text of a comment; `None` for other nodes.
@@ -142,6 +176,7 @@ impl Node {
 
     /// Returns the parent. That of a root is its document.
     #[must_use]
+    #[inline]
     pub fn parent(self) -> Option<Node> {
         // SAFETY: all kinds of nodes have this field: null, or a node of the same tree
         unsafe { Node::from_ptr((*self.as_ptr()).parent) }
@@ -149,6 +184,7 @@ impl Node {
 
     /// Returns the next sibling of any kind.
     #[must_use]
+    #[inline]
     pub fn next(self) -> Option<Node> {
         // SAFETY: as for the parent
         unsafe { Node::from_ptr((*self.as_ptr()).next) }
@@ -156,9 +192,16 @@ impl Node {
 
     /// Returns the first child of any kind. The content of an entity is not the child of its references.
     #[must_use]
+    #[inline]
     pub fn first_child(self) -> Option<Node> {
+        self.first_link().filter(|child| child.parent() == Some(self))
+    }
+
+    /// Returns the first child, or the entity that a reference stands for.
+    #[inline]
+    fn first_link(self) -> Option<Node> {
         // SAFETY: as for the parent
-        unsafe { Node::from_ptr((*self.as_ptr()).children) }.filter(|child| child.parent() == Some(self))
+        unsafe { Node::from_ptr((*self.as_ptr()).children) }
     }
 
     /// Returns the children of all kinds. The latest one may be freed meanwhile.
@@ -179,8 +222,12 @@ impl Node {
     /// Does the same, but only enters the nodes that `enters` accepts.
     pub fn walk_into(self, enters: impl Fn(Node) -> bool) -> impl Iterator<Item = Node> {
         successors(Some(self), move |node| {
-            let below_top = node.ancestors().take_while(|above| *above != self);
-            node.first_child().filter(|_| enters(*node)).or_else(|| { below_top }.find_map(Node::next))
+            if let Some(child) = node.first_child()
+                && enters(*node)
+            {
+                return Some(child);
+            }
+            node.ancestors().take_while(|above| *above != self).find_map(Node::next)
         })
     }
 
@@ -192,14 +239,19 @@ impl Node {
     /// Returns the document that this node belongs to. Creates one for the node's tree if there is none.
     #[must_use]
     pub fn document(self) -> Node {
-        // SAFETY: all kinds of nodes have this field, and a document begins like a node
-        unsafe { Node::from_ptr((*self.as_ptr()).doc.cast()) }.unwrap_or_else(|| {
+        self.owner().unwrap_or_else(|| {
             let top = self.ancestors().last().unwrap_or(self);
             let document = Tree::empty().into_non_null();
             // SAFETY: xmlDocSetRootElement(): a document without a root, and a node without a parent
             unsafe { ffi::xmlDocSetRootElement(document.as_ptr(), top.as_ptr()) };
             Node(document.cast())
         })
+    }
+
+    #[inline]
+    fn owner(self) -> Option<Node> {
+        // SAFETY: all kinds of nodes have this field, and a document begins like a node
+        unsafe { Node::from_ptr((*self.as_ptr()).doc.cast()) }
     }
 
     fn document_ptr(self) -> *mut ffi::xmlDoc {
@@ -212,84 +264,28 @@ impl Node {
         self.document().elements().next()
     }
 
-    /// Returns an element's attributes, which must not change meanwhile.
-    fn properties(self) -> impl Iterator<Item = NonNull<ffi::xmlAttr>> {
-        // SAFETY: an element has this field
-        let first = if self.is_element() { unsafe { (*self.as_ptr()).properties } } else { null_mut() };
-        // SAFETY: an attribute of a living element
-        successors(NonNull::new(first), |attribute| NonNull::new(unsafe { attribute.as_ref() }.next))
-    }
-
-    #[inline]
-    fn property(self, name: &CStr) -> Option<NonNull<ffi::xmlAttr>> {
-        // SAFETY: an attribute's name is a string
-        self.properties().find(|attribute| unsafe { compare::is_text(attribute.as_ref().name, name.to_bytes()) })
-    }
-
-    /// Returns the address of an attribute's value, or null. It is valid until the attribute changes.
-    #[must_use]
-    pub fn value_ptr(self, name: &CStr) -> *const c_char {
-        // SAFETY: an attribute of a living element
-        self.property(name).map_or(null(), |attribute| unsafe { value_of(attribute) }.cast())
-    }
-
-    /// Returns a copy of an attribute's value.
-    #[must_use]
-    pub fn value(self, name: &CStr) -> Option<CString> {
-        // SAFETY: null or a string, which is copied at once
-        unsafe { c_str(self.value_ptr(name).cast()) }.map(CStr::to_owned)
-    }
-
-    /// Returns the names and values of the attributes that have a value.
-    #[must_use]
-    pub fn attributes(self) -> Vec<(CString, CString)> {
-        self.attributes_where(|_, _| true)
-    }
-
-    /// Does the same for those whose name and value `is_wanted` accepts. It captures no node, so it cannot change them.
-    #[must_use]
-    #[inline]
-    pub fn attributes_where(self, is_wanted: fn(&CStr, &CStr) -> bool) -> Vec<(CString, CString)> {
-        let copy = |attribute: NonNull<ffi::xmlAttr>| {
-            // SAFETY: the strings of a living attribute, which are copied at once
-            let (name, value) = unsafe { (c_str(attribute.as_ref().name)?, c_str(value_of(attribute))?) };
-            is_wanted(name, value).then(|| (name.to_owned(), value.to_owned()))
-        };
-        self.properties().filter_map(copy).collect()
-    }
-
-    /// Sets an element's attribute, and returns [`Node::value_ptr`]. That stays valid if the value is the same as before.
-    pub fn set(self, name: &CStr, value: impl Into<CString>) -> *const c_char {
-        // C callers may pass the old value or a part of it, which libxml2 frees before it reads the new one.
-        let value = value.into();
-        if self.has_value(name, Some(&value)) {
-            return self.value_ptr(name);
-        }
-        // SAFETY: xmlSetProp(): a node of any kind, and strings
-        let attribute = unsafe { ffi::xmlSetProp(self.as_ptr(), name.as_ptr().cast(), value.as_ptr().cast()) };
-        // SAFETY: an attribute of a living element
-        NonNull::new(attribute).map_or(null(), |attribute| unsafe { value_of(attribute) }.cast())
-    }
-
-    /// Removes an attribute, if it exists.
-    pub fn unset(self, name: &CStr) {
-        if let Some(attribute) = self.property(name) {
-            // SAFETY: xmlRemoveProp(): an attribute of a living element; there are no handles for attributes
-            unsafe { ffi::xmlRemoveProp(attribute.as_ptr()) };
-        }
-    }
-
     /// Appends a new element.
     #[must_use]
     pub fn append_element(self, name: &CStr) -> Option<Node> {
         // SAFETY: xmlNewDocNode(): a document, and a name that ends with NUL
-        self.append(|owner| unsafe { ffi::xmlNewDocNode(owner, null_mut(), name.as_ptr().cast(), null()) })
+        let element =
+            self.append(|owner| unsafe { ffi::xmlNewDocNode(owner, null_mut(), name.as_ptr().cast(), null()) });
+        element.inspect(|element| element.record_creation())
     }
 
     /// Appends a copy of a node and its content. Text joins the text before it.
     pub fn append_copy(self, original: Node) -> Option<Node> {
-        // SAFETY: xmlDocCopyNode(): a living node, and a document
-        self.append(|owner| unsafe { ffi::xmlDocCopyNode(original.as_ptr(), owner, 1) })
+        self.append_untracked_copy(original).inspect(|copy| copy.record_creation())
+    }
+
+    /// Appends a copy of a document. Returns `None` if it nests deeper than libxml2 can handle.
+    pub fn append_document(self, document: &Document) -> Option<Node> {
+        let build = |owner| build_nodes(document, document.root(), owner, Values::Plain, DEPTH_MAX);
+        self.append(|owner| build(owner).map_or(null_mut(), NonNull::as_ptr)).inspect(|copy| copy.record_creation())
+    }
+
+    fn append_untracked_copy(self, original: Node) -> Option<Node> {
+        self.append(|owner| original.copy_for(owner).map_or(null_mut(), Node::as_ptr))
     }
 
     /// Appends the node that `create` makes for this document. Returns `None` if this node cannot have children.
@@ -299,38 +295,101 @@ impl Node {
         unsafe { Node::from_ptr(ffi::xmlAddChild(self.as_ptr(), create(owner))) }
     }
 
-    /// Replaces an element's content by text, in which entities are resolved.
-    ///
-    /// # Safety
-    /// No handle of the content is used again.
-    pub unsafe fn set_text(self, text: &CStr) {
-        // SAFETY: xmlNodeSetContent(): a living node and a string
-        unsafe { ffi::xmlNodeSetContent(self.as_ptr(), text.as_ptr().cast()) };
+    fn record_creation(self) {
+        if let Some(tracking) = self.tracking() {
+            tracking.record_creation(self);
+        }
     }
 
-    /// Puts a copy of another element in this node's place, and frees this node.
+    /// Takes this node out of its tree.
+    fn unlink(self) {
+        // SAFETY: xmlUnlinkNode(): a living node
+        unsafe { ffi::xmlUnlinkNode(self.as_ptr()) };
+    }
+
+    /// Makes this node the child of `parent` before `next`, or its last. libxml2's functions would join neighbouring texts.
+    ///
+    /// # Safety
+    /// `parent` is an element of the same document or that document, and not inside this node. `next` is another child of it.
+    unsafe fn move_to(self, parent: Node, next: Option<Node>) {
+        self.unlink();
+        // SAFETY: the caller's contract, passed on
+        unsafe { self.link(parent, next) };
+    }
+
+    /// Does the same for a node that has no parent.
+    ///
+    /// # Safety
+    /// As for [`Node::move_to`].
+    #[inline]
+    unsafe fn link(self, parent: Node, next: Option<Node>) {
+        let (node, parent) = (self.as_ptr(), parent.as_ptr());
+        // SAFETY: living nodes, related as the caller's contract says; the links of both neighbours are written
+        unsafe {
+            let from_next = next.map_or(&raw mut (*parent).last, |next| &raw mut (*next.as_ptr()).prev);
+            let previous = from_next.replace(node);
+            let from_previous =
+                if previous.is_null() { &raw mut (*parent).children } else { &raw mut (*previous).next };
+
+            (*node).next = from_previous.replace(node);
+            (*node).prev = previous;
+            (*node).parent = parent;
+        }
+    }
+
+    /// Gives an empty element a text, in which entities are resolved. Does nothing for other nodes.
+    pub fn fill_with_text(self, text: &CStr) {
+        if self.is_element() && self.first_link().is_none() {
+            // SAFETY: xmlNodeSetContent(): a string, and an element without content that it would free
+            unsafe { ffi::xmlNodeSetContent(self.as_ptr(), text.as_ptr().cast()) };
+        }
+    }
+
+    /// Puts a copy of another element in this node's place, as far as access rules allow it, and frees this node.
     ///
     /// # Safety
     /// As for [`Node::free`].
     pub unsafe fn replace_by_copy(self, original: Node) {
-        // SAFETY: nodes of the same document; the old one is not used again, by the caller's contract
-        unsafe {
-            let copy = ffi::xmlDocCopyNode(original.as_ptr(), self.document_ptr(), 1);
-            ffi::xmlReplaceNode(self.as_ptr(), copy);
-            self.remove();
+        if let Some(tracking) = self.tracking() {
+            // SAFETY: the caller's contract, passed on
+            unsafe { tracking.replace(self, original) };
+        } else if self.swap_with_copy(original).is_some() {
+            // SAFETY: the caller's contract, passed on
+            unsafe { self.remove() };
         }
     }
 
-    /// Frees this node with its content, and its document if it is the root.
+    /// Puts a copy of another node in this one's place, and returns the copy. Returns `None` if this node has no place.
+    fn swap_with_copy(self, original: Node) -> Option<Node> {
+        let parent = self.parent()?;
+        let copy = original.copy_for(self.document_ptr())?;
+        // SAFETY: a new node of this one's document
+        unsafe { copy.link(parent, Some(self)) };
+        self.unlink();
+        Some(copy)
+    }
+
+    /// Frees this node with its content, unless access rules forbid that. Frees its document if it is the root.
     ///
     /// # Safety
     /// No handle of the freed nodes is used again.
     pub unsafe fn free(self) {
+        if let Some(tracking) = self.tracking()
+            && self.root() != Some(self)
+        {
+            if !self.check_change() {
+                return;
+            }
+            if let Some(deletion) = Tracking::describe_deletion(self) {
+                tracking.record_deletion(deletion);
+            }
+        }
+
         // SAFETY: the caller's contract, passed on
         unsafe { node::free(self.as_ptr()) };
     }
 
-    /// Frees this node with its content, but never its document.
+    /// Frees this node with its content, but never its document. That is neither tracked nor checked.
     ///
     /// # Safety
     /// As for [`Node::free`].
@@ -341,19 +400,6 @@ impl Node {
             ffi::xmlFreeNode(self.as_ptr());
         }
     }
-
-    /// Returns the field `_private`, which libxml2 leaves to pacemaker. It is null in new nodes and in copies.
-    #[expect(clippy::used_underscore_binding, reason = "the name is libxml2's")]
-    fn private(self) -> *mut c_void {
-        // SAFETY: all kinds of nodes have this field
-        unsafe { (*self.as_ptr())._private }
-    }
-
-    #[expect(clippy::used_underscore_binding, reason = "the name is libxml2's")]
-    fn set_private(self, value: *mut c_void) {
-        // SAFETY: all kinds of nodes have this field
-        unsafe { (*self.as_ptr())._private = value };
-    }
 }
 
 /// Returns a string of libxml2, or `None` for null.
@@ -363,13 +409,4 @@ impl Node {
 unsafe fn c_str<'a>(text: *const u8) -> Option<&'a CStr> {
     // SAFETY: a string, by the caller's contract
     (!text.is_null()).then(|| unsafe { CStr::from_ptr(text.cast()) })
-}
-
-/// Returns an attribute's value, or null.
-///
-/// # Safety
-/// The attribute exists.
-unsafe fn value_of(attribute: NonNull<ffi::xmlAttr>) -> *const u8 {
-    // SAFETY: an attribute's child is null or a node
-    unsafe { attribute.as_ref().children.as_ref() }.map_or(null(), |text| text.content)
 }

@@ -2,8 +2,8 @@
 
 use super::{Node, text::take_string};
 use crate::{ffi, node::XmlNode};
+use rustc_hash::FxHashSet;
 use std::{
-    collections::HashSet,
     ffi::{CStr, CString},
     iter::successors,
     ptr::{NonNull, null_mut},
@@ -27,6 +27,16 @@ impl Node {
             ffi::xmlXPathFreeContext(context);
             NonNull::new(found).map(Matches)
         }
+    }
+
+    /// Returns the element of each match in this node's document; see [`Matches::take`]. Returns `None` for an invalid expression.
+    #[must_use]
+    pub fn find_all(self, xpath: &CStr) -> Option<Vec<Option<Node>>> {
+        let matches = self.search(xpath)?;
+        let found = (0..matches.count()).map(|index| matches.take(index)).collect();
+        // SAFETY: this function's own result
+        unsafe { matches.free() };
+        Some(found)
     }
 
     /// Returns an XPath that finds this node by the positions of its ancestors.
@@ -71,7 +81,7 @@ impl Matches {
     /// Takes out the matches that are inside other matches.
     pub fn take_nested(self) {
         let found = |index| self.entry(index).map(|(_, node)| Node(node));
-        let all: HashSet<Node> = (0..self.count()).filter_map(found).collect();
+        let all: FxHashSet<Node> = (0..self.count()).filter_map(found).collect();
         for index in 0..self.count() {
             let mut above = successors(found(index).and_then(Node::parent), |node| node.parent());
             if above.any(|node| all.contains(&node)) {

@@ -54,6 +54,17 @@ pub fn parse(text: &[u8], name: Option<&CStr>) -> Parsed {
     Parsed { root, error }
 }
 
+/// Does the same as [`parse`], and drops the text between elements.
+#[must_use]
+pub fn parse_without_text(text: &[u8], name: Option<&CStr>) -> Parsed {
+    let parsed = parse(text, name);
+    for text in parsed.root.into_iter().flat_map(Node::walk).filter(|node| node.is_text()) {
+        // SAFETY: a node of the new tree that has no children; the walk has already found its successor
+        unsafe { text.remove() };
+    }
+    parsed
+}
+
 impl Node {
     /// Returns this node as libxml2 writes it: with its text, and indented where it has none.
     #[must_use]

@@ -2,6 +2,7 @@
 
 use super::{Text, decode};
 use capi_ffi::pacemaker::{c_text, copy, entry, formatted, log, results};
+use capi_ffi::{In, Out};
 use core_xml::sanitize_id;
 use libc::{time_t, timeval};
 use std::{
@@ -57,12 +58,12 @@ fn number(node: Option<Node>, name: Text) -> Result<i64, NoNumber> {
 }
 
 /// Stores a number that has been read, or else `substitute`. Returns 0 for the former and -1 for the latter.
-fn store<T: TryFrom<i64>>(place: Option<&mut T>, read: Result<i64, NoNumber>, substitute: Option<T>) -> c_int {
+fn store<T: TryFrom<i64>>(place: Out<T>, read: Result<i64, NoNumber>, substitute: Option<T>) -> c_int {
     let Some(place) = place else { return -1 };
     let read = read.ok().and_then(|number| T::try_from(number).ok());
     let code = if read.is_some() { 0 } else { -1 };
     if let Some(number) = read.or(substitute) {
-        *place = number;
+        place.write(number);
     }
     code
 }
@@ -95,14 +96,16 @@ unsafe extern "C-unwind" fn crm_xml_add(node: Option<Node>, name: Text, value: T
 #[entry(on_panic = null())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn crm_xml_replace(node: Option<Node>, name: Text, value: Text) -> *const c_char {
-    match (node, name.get().filter(|name| !name.is_empty()), value.get()) {
-        (Some(node), Some(name), Some(value)) => node.set(name, value),
-        (Some(node), Some(name), None) => {
-            node.unset(name);
-            null()
-        }
-        _ => null(),
+    let Some((node, name)) = node.zip(name.get().filter(|name| !name.is_empty())) else { return null() };
+    if !node.check_change() {
+        return null();
     }
+
+    let Some(value) = value.get() else {
+        node.unset(name);
+        return null();
+    };
+    node.set(name, value)
 }
 
 /// Removes an attribute.
@@ -143,7 +146,7 @@ unsafe extern "C-unwind" fn crm_xml_add_timeval(
     node: Option<Node>,
     seconds: Text,
     microseconds: Text,
-    time: Option<&timeval>,
+    time: In<timeval>,
 ) -> *const c_char {
     let Some(time) = time else { return null() };
     if !add_number(node, seconds, time.tv_sec).is_null() {
@@ -153,7 +156,6 @@ unsafe extern "C-unwind" fn crm_xml_add_timeval(
 }
 
 /// Returns an attribute's value, or null.
-#[entry(on_panic = null())]
 #[unsafe(no_mangle)]
 pub(crate) unsafe extern "C-unwind" fn crm_element_value(node: Option<Node>, name: Text) -> *const c_char {
     value(node, name)
@@ -164,12 +166,8 @@ pub(crate) unsafe extern "C-unwind" fn crm_element_value(node: Option<Node>, nam
 #[entry(on_panic = null())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn crm_copy_xml_element(from: Option<Node>, to: Option<Node>, name: Text) -> *const c_char {
-    let found = value(from, name);
-    if !found.is_null() {
-        // SAFETY: an attribute's value; it is copied because both elements may be the same
-        let copied = unsafe { CStr::from_ptr(found) }.to_owned();
-        add(to, name, Some(copied.as_c_str()));
-    }
+    let found = from.zip(name.get()).and_then(|(from, name)| from.value(name));
+    add(to, name, found.as_deref());
     value(from, name)
 }
 
@@ -184,7 +182,7 @@ unsafe extern "C-unwind" fn crm_element_value_copy(node: Option<Node>, name: Tex
 /// Reads a number. An invalid one is stored as -1.
 #[entry(on_panic = -1)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_element_value_int(node: Option<Node>, name: Text, place: Option<&mut c_int>) -> c_int {
+unsafe extern "C-unwind" fn crm_element_value_int(node: Option<Node>, name: Text, place: Out<c_int>) -> c_int {
     let read = number(node, name);
     store(place, read, (!matches!(read, Err(NoNumber::Missing))).then_some(-1))
 }
@@ -192,11 +190,7 @@ unsafe extern "C-unwind" fn crm_element_value_int(node: Option<Node>, name: Text
 /// Reads a long number.
 #[entry(on_panic = -1)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_element_value_ll(
-    node: Option<Node>,
-    name: Text,
-    place: Option<&mut c_longlong>,
-) -> c_int {
+unsafe extern "C-unwind" fn crm_element_value_ll(node: Option<Node>, name: Text, place: Out<c_longlong>) -> c_int {
     let read = number(node, name);
     store(place, read, read.err().and_then(NoNumber::substitute))
 }
@@ -204,7 +198,7 @@ unsafe extern "C-unwind" fn crm_element_value_ll(
 /// Reads a number of milliseconds. A missing attribute counts as 0, and an invalid one is stored as 0.
 #[entry(on_panic = -1)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_element_value_ms(node: Option<Node>, name: Text, place: Option<&mut c_uint>) -> c_int {
+unsafe extern "C-unwind" fn crm_element_value_ms(node: Option<Node>, name: Text, place: Out<c_uint>) -> c_int {
     let read = number(node, name);
     store(place, if matches!(read, Err(NoNumber::Missing)) { Ok(0) } else { read }, Some(0))
 }
@@ -212,11 +206,7 @@ unsafe extern "C-unwind" fn crm_element_value_ms(node: Option<Node>, name: Text,
 /// Reads a time in seconds. Stores nothing for an invalid one.
 #[entry(on_panic = -1)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_element_value_epoch(
-    node: Option<Node>,
-    name: Text,
-    place: Option<&mut time_t>,
-) -> c_int {
+unsafe extern "C-unwind" fn crm_element_value_epoch(node: Option<Node>, name: Text, place: Out<time_t>) -> c_int {
     store(place, number(node, name), None)
 }
 
@@ -227,10 +217,10 @@ unsafe extern "C-unwind" fn crm_element_value_timeval(
     node: Option<Node>,
     seconds: Text,
     microseconds: Text,
-    place: Option<&mut timeval>,
+    place: Out<timeval>,
 ) -> c_int {
-    let Some(time) = place else { return -libc::EINVAL };
-    *time = timeval { tv_sec: 0, tv_usec: 0 };
+    let Some(place) = place else { return -libc::EINVAL };
+    let time = place.write(timeval { tv_sec: 0, tv_usec: 0 });
     for (part, name) in [(&mut time.tv_sec, seconds), (&mut time.tv_usec, microseconds)] {
         match number(node, name) {
             Ok(number) => *part = number,
@@ -244,10 +234,12 @@ unsafe extern "C-unwind" fn crm_element_value_timeval(
 #[entry]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn crm_xml_sanitize_id(id: *mut c_char) {
-    let Some(clean) = Text(id).decoded().map(|id| c_text(&sanitize_id(&id))) else { return };
-    let length = Text(id).get().map_or(0, CStr::count_bytes).min(clean.count_bytes());
-    // SAFETY: a writable string of at least this length, by the header's contract
-    unsafe { id.copy_from_nonoverlapping(clean.as_ptr(), length) };
+    // SAFETY: null or a writable string, by the header's contract. Its text is no longer borrowed when it is overwritten.
+    unsafe {
+        let Some(old) = Text::from_ptr(id).to_c_string() else { return };
+        let clean = c_text(&sanitize_id(&decode(&old)));
+        id.copy_from_nonoverlapping(clean.as_ptr(), old.count_bytes().min(clean.count_bytes()));
+    }
 }
 
 /// Sets an element's id from a format.
@@ -256,5 +248,5 @@ unsafe extern "C-unwind" fn crm_xml_sanitize_id(id: *mut c_char) {
 unsafe extern "C-unwind" fn crm_xml_set_id(node: Option<Node>, format: *const c_char, arguments: ...) {
     // SAFETY: as for printf(3), by the header's contract
     let Some(id) = (unsafe { formatted(format, arguments) }) else { return };
-    add(node, Text(c"id".as_ptr()), Some(&c_text(&sanitize_id(&decode(&id)))));
+    add(node, c"id".into(), Some(&c_text(&sanitize_id(&decode(&id)))));
 }

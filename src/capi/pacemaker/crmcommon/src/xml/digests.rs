@@ -2,28 +2,27 @@
 
 use super::{Text, escapes, nodes::sorted};
 use capi_ffi::pacemaker::{entry, malloc_text};
-use core_xml::{Attributes, compact_digest, compare_versions, disk_digest};
+use core_xml::{Attributes, compare_versions};
 use glib_sys::gboolean;
 use std::{ffi::c_char, ptr::null_mut};
 use sys_xml::live::Node;
 
 /// Returns a digest of version 1, optionally of a copy with sorted attributes.
 fn old_digest(node: Node, sort: bool) -> Option<String> {
-    let document = if sort {
-        let copy = sorted(node, None, true)?;
-        let document = copy.read();
-        // SAFETY: not used again
-        unsafe { copy.free() };
-        document?
-    } else {
-        node.read()?
-    };
-    Some(disk_digest(&document, document.root(), escapes()))
+    if !sort {
+        return node.disk_digest(escapes());
+    }
+
+    let copy = sorted(node, None, true)?;
+    let digest = copy.disk_digest(escapes());
+    // SAFETY: this function's own copy
+    unsafe { copy.free() };
+    digest
 }
 
 /// Returns a digest of version 2.
 pub(super) fn new_digest(node: Node, attributes: Attributes) -> Option<String> {
-    node.read().map(|document| compact_digest(&document, document.root(), attributes, escapes()))
+    node.compact_digest(attributes, escapes())
 }
 
 /// Returns the digest that nodes with a feature set use.

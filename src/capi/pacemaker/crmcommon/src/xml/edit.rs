@@ -1,9 +1,7 @@
 //! Builds, searches and edits trees. Pacemaker 3.0 has made all these functions internal.
 
-use super::{
-    Text, decode,
-    nodes::{create, free_xml},
-};
+use super::{Text, decode, nodes::create};
+use capi_ffi::InOut;
 use capi_ffi::pacemaker::{c_text, entry, log, malloc_text};
 use core_cib_model::values::evaluate_increment;
 use glib_sys::{GFALSE, GTRUE, gboolean};
@@ -12,7 +10,20 @@ use std::{
     iter::successors,
     ptr::null_mut,
 };
-use sys_xml::live::{Mirror, Node, Values};
+use sys_xml::live::{Node, Tracking};
+
+/// A node that the C caller gives up, or null. Only such a caller creates one.
+#[repr(transparent)]
+struct GivenUp(Option<Node>);
+
+impl GivenUp {
+    fn free(self) {
+        if let Some(node) = self.0 {
+            // SAFETY: not used again, by the type's invariant
+            unsafe { node.free() };
+        }
+    }
+}
 
 /// Returns the children that are not text.
 fn contents(parent: Option<Node>) -> impl Iterator<Item = Node> {
@@ -28,8 +39,7 @@ fn assign(node: Node, name: &CStr, value: &CStr) {
 fn create_with_text(parent: Option<Node>, name: Text, text: Text) -> Option<Node> {
     let element = create(parent, name.get()?)?;
     if let Some(text) = text.get() {
-        // SAFETY: the new element has no content
-        unsafe { element.set_text(text) };
+        element.fill_with_text(text);
     }
     Some(element)
 }
@@ -43,15 +53,12 @@ pub(super) unsafe fn prune(top: Node) -> bool {
     let is_reference = |node: Node| {
         [c"resource_ref", c"obj_ref", c"role", c"role_ref"].iter().any(|name| node.is_named_ignoring_case(name))
     };
-    let is_empty = |node: Node| {
-        !is_reference(node)
-            && contents(Some(node)).next().is_none()
-            && node.attributes().iter().all(|(name, _)| name.as_c_str() == c"id")
-    };
+    let is_empty =
+        |node: Node| !is_reference(node) && contents(Some(node)).next().is_none() && !node.has_other_attribute(c"id");
     let below: Vec<Node> = top.walk_into(|node| !is_reference(node)).skip(1).filter(|node| !node.is_text()).collect();
     for node in below.into_iter().rev().filter(|node| is_empty(*node)) {
         // SAFETY: its descendants have had their turn; the caller's contract covers other handles
-        unsafe { node.remove() };
+        unsafe { node.free() };
     }
     is_empty(top)
 }
@@ -99,21 +106,19 @@ unsafe extern "C-unwind" fn add_node_copy(parent: Option<Node>, node: Option<Nod
 /// Appends a copy of a node, and frees the original.
 #[entry(on_panic = 0)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn add_node_nocopy(parent: Option<Node>, _name: Text, node: Option<Node>) -> c_int {
-    if let Some((parent, node)) = parent.zip(node) {
+unsafe extern "C-unwind" fn add_node_nocopy(parent: Option<Node>, _name: Text, node: GivenUp) -> c_int {
+    if let Some((parent, node)) = parent.zip(node.0) {
         parent.append_copy(node);
     }
-    // SAFETY: not used again, by the header's contract
-    unsafe { free_xml(node) };
+    node.free();
     1
 }
 
 /// `free_xml()` for GLib's containers.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_destroy_xml(node: Option<Node>) {
-    // SAFETY: not used again, by the header's contract
-    unsafe { free_xml(node) };
+unsafe extern "C-unwind" fn crm_destroy_xml(node: GivenUp) {
+    node.free();
 }
 
 /// Appends a field with a copy of a node to a message.
@@ -156,29 +161,22 @@ unsafe extern "C-unwind" fn xml_has_children(node: Option<Node>) -> gboolean {
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn xml_get_path(node: Option<Node>) -> *mut c_char {
-    let Some(node) = node else { return null_mut() };
-    let step = |node: Node| match node.value(c"id") {
-        Some(id) => format!("{}[@id='{}']", decode(node.name()), decode(&id)),
-        None => decode(node.name()).into_owned(),
-    };
-    let mut steps: Vec<String> = node.ancestors().filter(|node| !node.is_document()).map(step).collect();
-    steps.reverse();
-    malloc_text(&format!("/{}", steps.join("/")))
+    node.map_or(null_mut(), |node| malloc_text(&node.path()))
 }
 
 /// Returns the first child element with a name, or with any.
-#[entry(on_panic = None)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn first_named_child(parent: Option<Node>, name: Text) -> Option<Node> {
-    parent?.elements().find(|child| name.get().is_none_or(|name| child.is_named(name)))
+    let name = name.get();
+    parent?.elements().find(|child| name.is_none_or(|name| child.is_named(name)))
 }
 
 /// Returns the next sibling element with the same name.
-#[entry(on_panic = None)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn crm_next_same_xml(node: Option<Node>) -> Option<Node> {
     let node = node?;
-    successors(node.next(), |next| next.next()).find(|next| next.is_element() && next.name() == node.name())
+    let name = node.name();
+    successors(node.next(), |next| next.next()).find(|next| next.is_element() && next.is_named(name))
 }
 
 /// Returns the first child with a name. Logs a warning if there must be one.
@@ -207,7 +205,7 @@ unsafe extern "C-unwind" fn find_entity(parent: Option<Node>, name: Text, id: Te
 #[entry(on_panic = 0)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn find_xml_children(
-    copies: Option<&mut Option<Node>>,
+    copies: InOut<Option<Node>>,
     top: Option<Node>,
     name: Text,
     field: Text,
@@ -238,12 +236,17 @@ unsafe extern "C-unwind" fn expand_plus_plus(node: Option<Node>, name: Text, val
     }
 }
 
-/// Does the same for all attributes of another element.
+/// Does the same for all attributes of another element. Stops once a change of the document was refused.
 #[entry]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn copy_in_properties(target: Option<Node>, source: Option<Node>) {
     let Some((target, source)) = target.zip(source) else { return };
-    source.attributes().iter().for_each(|(name, value)| assign(target, name, value));
+    for (name, value) in source.attributes() {
+        assign(target, &name, &value);
+        if target.tracking().is_some_and(Tracking::is_denied) {
+            break;
+        }
+    }
 }
 
 /// Evaluates the increments in a tree, starting from 0.
@@ -268,10 +271,7 @@ unsafe extern "C-unwind" fn update_xml_child(top: Option<Node>, update: Option<N
     let (name, id) = (update.name(), update.value(c"id"));
     let found =
         top.walk().find(|node| node.is_element() && node.is_named(name) && node.has_value(c"id", id.as_deref()));
-    let Some((mirror, data)) = found.and_then(Mirror::whole).zip(update.read()) else { return GFALSE };
-    // SAFETY: a merge deletes nothing
-    let merged = unsafe { mirror.change(Values::Plain, |target| core_cib::merge_into(target, target.root(), &data)) };
-    merged.is_ok().into()
+    found.zip(update.read()).is_some_and(|(found, data)| found.merge(&data).is_ok()).into()
 }
 
 /// Replaces or deletes the first element that `update` refers to. Returns whether there is one.

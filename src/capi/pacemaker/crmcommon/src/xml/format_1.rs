@@ -2,6 +2,7 @@
 
 use super::{Text, digests::versioned_digest, edit::prune};
 use capi_ffi::pacemaker::{c_text, entry, log};
+use capi_ffi::{Out, write_optional};
 use core_xml::{Attributes, DIFFERENCE_MARKER};
 use glib_sys::{GFALSE, GTRUE, gboolean};
 use sys_xml::live::{Node, Values, apply_patchset};
@@ -21,13 +22,9 @@ fn subtract(parent: Option<Node>, left: Node, right: Option<Node>, is_complete: 
         }
         return Some(copy);
     };
-    let half =
-        Node::from_document(&left.read()?.subtract(&right.read()?, is_complete, marker.decoded().as_deref())?)?;
-    let Some(parent) = parent else { return Some(half) };
-    let copy = parent.append_copy(half);
-    // SAFETY: not used again
-    unsafe { half.free() };
-    copy
+
+    let half = left.read()?.subtract(&right.read()?, is_complete, marker.decoded().as_deref())?;
+    parent.map_or_else(|| Node::from_document(&half), |parent| parent.append_document(&half))
 }
 
 /// Returns the differences of two trees, or null if there are none.
@@ -39,7 +36,7 @@ unsafe extern "C-unwind" fn diff_xml_object(old: Option<Node>, new: Option<Node>
     let halves = [(c"diff-removed", old, new, false, c"removed:top"), (c"diff-added", new, old, true, c"added:top")];
     for (name, left, right, is_complete, marker) in halves {
         let half = diff.append_element(name);
-        let top = left.and_then(|left| subtract(half, left, right, is_complete, Text(marker.as_ptr())));
+        let top = left.and_then(|left| subtract(half, left, right, is_complete, marker.into()));
         // SAFETY: nodes of the new tree, which are not used again
         unsafe {
             if let Some(top) = top.filter(|top| prunes != 0 && prune(*top)) {
@@ -63,14 +60,14 @@ unsafe extern "C-unwind" fn subtract_xml_object(
     left: Option<Node>,
     right: Option<Node>,
     full: gboolean,
-    changed: Option<&mut gboolean>,
+    changed: Out<gboolean>,
     marker: Text,
 ) -> Option<Node> {
     let is_removed = right.and_then(|right| right.value(&c_text(DIFFERENCE_MARKER))).as_deref() == Some(c"removed:top");
     let left = left?;
     let half = if is_removed { None } else { subtract(parent, left, right, full != 0, marker) };
-    if let Some(changed) = changed.filter(|_| is_removed || half.is_some()) {
-        *changed = GTRUE;
+    if is_removed || half.is_some() {
+        write_optional(changed, GTRUE);
     }
     half
 }
@@ -86,13 +83,9 @@ unsafe extern "C-unwind" fn purge_diff_markers(top: Option<Node>) {
 /// Applies differences to a copy of a tree. Their digest is that of their creator's feature set.
 #[entry(on_panic = GFALSE)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn apply_xml_diff(
-    old: Option<Node>,
-    diff: Option<Node>,
-    new: Option<&mut Option<Node>>,
-) -> gboolean {
+unsafe extern "C-unwind" fn apply_xml_diff(old: Option<Node>, diff: Option<Node>, new: Out<Option<Node>>) -> gboolean {
     let Some(new) = new else { return GFALSE };
-    *new = old.and_then(Node::copy);
+    let new = *new.write(old.and_then(Node::copy));
     let Some((new, mut diff)) = new.zip(diff.and_then(Node::read)) else { return new.is_some().into() };
     let [digest, feature_set] =
         ["digest", "crm_feature_set"].map(|name| diff.attribute(diff.root(), name).map(str::to_owned));

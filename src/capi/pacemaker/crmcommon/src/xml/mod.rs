@@ -1,10 +1,13 @@
 //! XML on libxml2's nodes: `crm/common/{xml*,nvpair*,acl,cib,schemas}.h`, and the functions that log XML.
 //!
-//! Small functions work on the nodes themselves. Text, digests, access rules and schemas convert them to a document. Nodes need no
+//! The functions work on the nodes themselves. Only access rules, schemas and format 1 convert them to a document. Nodes need no
 //! private data, so it does not matter which library has created them.
 //!
 //! All functions have the contract of their header: a `Node` is one of a living tree, a [`Text`] is null or a string, and the caller
 //! does not use a node again that the function frees.
+//!
+//! Functions that only follow pointers have no `entry`: they can neither panic nor be cancelled, and its boundary would take most of
+//! their time.
 
 mod attributes;
 mod changes;
@@ -21,31 +24,15 @@ mod patchsets;
 mod schemas;
 mod search;
 
-use capi_ffi::Lock;
 use capi_ffi::pacemaker::c_text;
+use capi_ffi::{Lock, Text};
 use core_types::text::from_bytes;
 use core_xml::Escapes;
 use std::{
     borrow::Cow,
-    collections::BTreeSet,
+    collections::BTreeMap,
     ffi::{CStr, CString, c_char},
 };
-
-/// A `const char *` argument. Only C callers create one.
-#[repr(transparent)]
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Text(*const c_char);
-
-impl Text {
-    fn get(&self) -> Option<&CStr> {
-        // SAFETY: null or a string that outlives the call, by the headers' contract
-        (!self.0.is_null()).then(|| unsafe { CStr::from_ptr(self.0) })
-    }
-
-    fn decoded(&self) -> Option<Cow<'_, str>> {
-        self.get().map(decode)
-    }
-}
 
 fn decode(text: &CStr) -> Cow<'_, str> {
     from_bytes(text.to_bytes())
@@ -53,10 +40,13 @@ fn decode(text: &CStr) -> Cow<'_, str> {
 
 /// Returns a string that is never freed. Equal texts share one.
 pub(crate) fn constant(text: &str) -> *const c_char {
-    static KNOWN: Lock<BTreeSet<CString>> = Lock::new(BTreeSet::new());
-    let (mut known, text) = (KNOWN.lock(), c_text(text));
-    known.insert(text.clone());
-    known.get(&text).map_or(std::ptr::null(), |text| text.as_ptr())
+    static KNOWN: Lock<BTreeMap<String, CString>> = Lock::new(BTreeMap::new());
+
+    let mut known = KNOWN.lock();
+    match known.get(text) {
+        Some(constant) => constant.as_ptr(),
+        None => known.entry(text.to_owned()).or_insert(c_text(text)).as_ptr(),
+    }
 }
 
 /// Returns how this node's release writes values.

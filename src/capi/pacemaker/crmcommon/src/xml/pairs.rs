@@ -1,35 +1,41 @@
 //! Names with values: in GLib's lists and tables, as attributes, and as `<nvpair>` elements.
 
 use super::{Text, decode, nodes::create};
-use capi_ffi::pacemaker::{allocate, c_text, copy, entry, free, insert, table};
+use capi_ffi::pacemaker::{SinglyLinked, allocate, c_text, copy, entry, insert, table};
 use glib_sys::{GHashTable, GSList, gconstpointer, gpointer};
 use std::{
-    ffi::{CStr, c_char, c_int},
-    iter::successors,
+    ffi::{CStr, c_int},
     ptr::null_mut,
 };
 use sys_xml::live::Node;
 
 /// `pcmk_nvpair_t`. The list owns it and its strings, which come from malloc(3).
 #[repr(C)]
-struct Pair {
-    name: *mut c_char,
-    value: *mut c_char,
+struct Pair<'a> {
+    name: Text<'a>,
+    value: Text<'a>,
 }
 
-/// Adds a pair with copies of a name and a value to the front of a list.
-///
-/// # Safety
-/// `list` is a list of pairs.
-unsafe fn prepend(list: *mut GSList, name: &CStr, value: Option<&CStr>) -> *mut GSList {
-    let pair = allocate::<Pair>();
-    if pair.is_null() {
-        return list;
-    }
-    // SAFETY: new memory for a pair, strings, and a list by the caller's contract
-    unsafe {
-        pair.write(Pair { name: copy(name.as_ptr()), value: value.map_or(null_mut(), |value| copy(value.as_ptr())) });
-        glib_sys::g_slist_prepend(list, pair.cast())
+/// A `GSList *` of pairs that the caller gives up, or gets.
+#[repr(transparent)]
+#[derive(Clone, Copy)]
+struct Pairs(*mut GSList);
+
+impl Pairs {
+    const EMPTY: Pairs = Pairs(null_mut());
+
+    /// Adds a pair with copies of a name and a value to the front.
+    fn prepend(self, name: &CStr, value: Text) -> Pairs {
+        let pair = allocate::<Pair<'_>>();
+        if pair.is_null() {
+            return self;
+        }
+
+        // SAFETY: new memory for a pair, copies that live as long as it, and a list by the type's invariant
+        unsafe {
+            pair.write(Pair { name: Text::from_ptr(copy(name.as_ptr())), value: Text::from_ptr(copy(value.as_ptr())) });
+            Pairs(glib_sys::g_slist_prepend(self.0, pair.cast()))
+        }
     }
 }
 
@@ -37,9 +43,9 @@ unsafe fn prepend(list: *mut GSList, name: &CStr, value: Option<&CStr>) -> *mut 
 unsafe extern "C" fn free_pair(pair: gpointer) {
     // SAFETY: an entry of a list of pairs, which is being freed
     unsafe {
-        if let Some(Pair { name, value }) = pair.cast::<Pair>().as_ref() {
-            free(*name);
-            free(*value);
+        if let Some(Pair { name, value }) = pair.cast::<Pair<'_>>().as_ref() {
+            libc::free(name.as_ptr().cast_mut().cast());
+            libc::free(value.as_ptr().cast_mut().cast());
         }
         libc::free(pair);
     }
@@ -48,7 +54,7 @@ unsafe extern "C" fn free_pair(pair: gpointer) {
 /// Compares two pairs by name.
 unsafe extern "C" fn compare_pairs(one: gconstpointer, other: gconstpointer) -> c_int {
     // SAFETY: entries of a list of pairs
-    let [one, other] = [one, other].map(|pair| Text(unsafe { (*pair.cast::<Pair>()).name }));
+    let [one, other] = [one, other].map(|pair| unsafe { (*pair.cast::<Pair<'_>>()).name });
     one.get().cmp(&other.get()) as c_int
 }
 
@@ -82,9 +88,8 @@ fn create_pair(parent: Option<Node>, id: Text, name: Text, value: Text) -> Optio
 /// Adds a pair to the front of a list. Adds nothing without a name.
 #[entry(on_panic = list)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_prepend_nvpair(list: *mut GSList, name: Text, value: Text) -> *mut GSList {
-    // SAFETY: a list of pairs, by the header's contract
-    name.get().map_or(list, |name| unsafe { prepend(list, name, value.get()) })
+unsafe extern "C-unwind" fn pcmk_prepend_nvpair(list: Pairs, name: Text, value: Text) -> Pairs {
+    name.get().map_or(list, |name| list.prepend(name, value))
 }
 
 /// Frees a list with its pairs.
@@ -104,24 +109,20 @@ unsafe extern "C-unwind" fn pcmk_sort_nvpairs(list: *mut GSList) -> *mut GSList 
 }
 
 /// Returns a new list with an element's attributes, the last one first.
-#[entry(on_panic = null_mut())]
+#[entry(on_panic = Pairs::EMPTY)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_xml_attrs2nvpairs(element: Option<Node>) -> *mut GSList {
+unsafe extern "C-unwind" fn pcmk_xml_attrs2nvpairs(element: Option<Node>) -> Pairs {
     let attributes = element.map_or_default(Node::attributes);
-    // SAFETY: a list of pairs
-    attributes.iter().fold(null_mut(), |list, (name, value)| unsafe { prepend(list, name, Some(value)) })
+    attributes.iter().fold(Pairs::EMPTY, |list, (name, value)| list.prepend(name, value.as_c_str().into()))
 }
 
 /// Sets an attribute for each pair that has a value.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_nvpairs2xml_attrs(list: Option<&GSList>, element: Option<Node>) {
-    // SAFETY: a list of pairs, by the header's contract
-    let pairs =
-        unsafe { successors(list, |entry| entry.next.as_ref()).filter_map(|entry| entry.data.cast::<Pair>().as_ref()) };
-    for pair in pairs {
-        if let Some((element, name)) = element.zip(Text(pair.name).get()) {
-            set_if_given(element, name, Text(pair.value).get());
+unsafe extern "C-unwind" fn pcmk_nvpairs2xml_attrs(list: SinglyLinked<Pair>, element: Option<Node>) {
+    for pair in list.items() {
+        if let Some((element, name)) = element.zip(pair.name.get()) {
+            set_if_given(element, name, pair.value.get());
         }
     }
 }

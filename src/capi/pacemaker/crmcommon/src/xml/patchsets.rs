@@ -1,20 +1,17 @@
 //! Creates and applies patchsets. Pacemaker 3.0 knows only format 2.
 
 use super::{
-    changes::{Changes, changes, end_checks},
+    changes::xml_acl_disable,
     decode,
     digests::{new_digest, versioned_digest},
 };
 use capi_ffi::pacemaker::{c_text, entry, log};
+use capi_ffi::{InOut, Out, write_optional};
 use core_cib::CibError;
-use core_xml::{AttributeOrder, Attributes, Document, PatchError, Version, patch_versions_or};
+use core_xml::{AttributeOrder, Attributes, Document, PatchError, Version};
 use pacemaker_client::nearest_release;
 use std::ffi::c_int;
-use sys_xml::live::{Node, Values, apply_patchset};
-
-fn format_of(patchset: &Document) -> c_int {
-    patchset.integer(patchset.root(), "format").unwrap_or(1)
-}
+use sys_xml::live::{Changes, Node, Tracking, Values};
 
 /// Returns whether this library knows a format. Logs it if not.
 fn is_known(format: c_int) -> bool {
@@ -25,66 +22,67 @@ fn is_known(format: c_int) -> bool {
     is_known
 }
 
-/// Returns a document with its changes, if it has any. One that was never tracked is compared with `source`.
-fn changed_document(source: Node, root: Node) -> Option<Document> {
-    let document = match changes(root) {
-        Changes::Tracked(document) => *document,
-        Changes::Unknown => return None,
-        Changes::New => {
-            let mut document = root.read()?;
-            document.infer_changes(&source.read()?, AttributeOrder::Significant);
-            document
-        }
-    };
-    document.is_dirty().then_some(document)
+/// Returns the format that all nodes with a CIB's feature set can read.
+fn default_format(cib: Node) -> c_int {
+    let is_old = |about: Document| core_cib::needs_old_patchset(&about, nearest_release());
+    if !cfg!(pacemaker_3) && cib.read_attributes().is_some_and(is_old) { 1 } else { 2 }
 }
 
-/// Raises the version of a CIB and of its changed copy.
-fn raise_version(root: Node, document: &mut Document) {
-    document.raise_version();
-    for name in ["num_updates", "epoch"] {
-        if let Some(value) = document.attribute(document.root(), name) {
-            root.set(&c_text(name), c_text(value));
-        }
+/// Returns a patchset from `source` to the tracked CIB `root`, without a digest.
+fn describe_changes(format: c_int, source: Node, root: Node, tracking: Tracking) -> Option<Document> {
+    if format == 2 {
+        return tracking.patchset(source);
     }
+
+    let feature_set = nearest_release().feature_set().to_string();
+    let mut diff = root.read()?.patchset_v1_from(&source.read()?, &feature_set, tracking.configuration_changed())?.diff;
+    // that is left to `patchset_process_digest()`
+    diff.remove_attribute(diff.root(), "digest");
+    Some(diff)
 }
 
-/// Returns the tracked changes of `target` as a patchset. Returns null if there are none, or if any is forbidden.
+/// Returns the tracked changes of `target` as a patchset, or null if there are none. A document that was never tracked is compared
+/// with `source`.
 #[entry(on_panic = None)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn xml_create_patchset(
     format: c_int,
     source: Option<Node>,
     target: Option<Node>,
-    configuration: Option<&mut bool>,
+    configuration: Out<bool>,
     raises_version: bool,
 ) -> Option<Node> {
     let root = target?.root()?;
-    let (source, release) = (source.unwrap_or(root), nearest_release());
-    let about = source.read_attributes()?;
-    let format = match format {
-        0 if !cfg!(pacemaker_3) && core_cib::needs_old_patchset(&about, release) => 1,
-        0 => 2,
-        _ => format,
-    };
-    if !is_known(format) || end_checks(target) {
+    let source = source.unwrap_or(root);
+    let format = if format == 0 { default_format(source) } else { format };
+    if !is_known(format) {
         return None;
     }
-    let mut document = changed_document(source, root)?;
-    if let Some(configuration) = configuration {
-        *configuration = document.configuration_changed();
+
+    let changes = root.changes();
+    // SAFETY: as for `xml_acl_disable()`, which upstream calls, too. A new document has no rules, so its comparison deletes nothing.
+    let tracking = unsafe {
+        xml_acl_disable(target);
+        match changes {
+            Changes::Tracked(tracking) => tracking,
+            Changes::New => root.infer_changes(source, AttributeOrder::Significant)?,
+            Changes::Accepted => return None,
+        }
+    };
+
+    let mut diff = None;
+    if tracking.is_dirty() {
+        write_optional(configuration, tracking.configuration_changed());
+        if raises_version {
+            tracking.raise_version();
+        }
+        diff = describe_changes(format, source, root, tracking);
     }
-    if raises_version {
-        raise_version(root, &mut document);
+
+    if matches!(changes, Changes::New) {
+        tracking.discard();
     }
-    let mut diff = match format {
-        1 => document.patchset_v1(&source.read()?, &release.feature_set().to_string()),
-        _ => document.patchset((&about, about.root())),
-    }?
-    .diff;
-    // that is left to `patchset_process_digest()`
-    diff.remove_attribute(diff.root(), "digest");
-    Node::from_document(&diff)
+    Node::from_document(&diff?)
 }
 
 /// Adds the digest of the result to a patchset, if it is wanted or format 1 needs it.
@@ -100,7 +98,7 @@ unsafe extern "C-unwind" fn patchset_process_digest(
     let digest = if cfg!(pacemaker_3) {
         is_wanted.then(|| new_digest(target, Attributes::Content))
     } else {
-        let is_needed = patchset.read_attributes().is_some_and(|about| format_of(&about) <= 1);
+        let is_needed = patchset.patch_format() <= 1;
         let feature_set = source.value(c"crm_feature_set");
         let feature_set = feature_set.as_deref().map(decode);
         (is_wanted || is_needed).then(|| versioned_digest(target, false, Attributes::Content, feature_set.as_deref()))
@@ -115,13 +113,17 @@ unsafe extern "C-unwind" fn patchset_process_digest(
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn xml_patch_versions(
     patchset: Option<Node>,
-    after: Option<&mut [c_int; 3]>,
-    before: Option<&mut [c_int; 3]>,
+    after: InOut<[c_int; 3]>,
+    before: InOut<[c_int; 3]>,
 ) -> bool {
-    let patchset = patchset.and_then(Node::read).unwrap_or_else(|| Document::new("diff"));
-    let Some((after, before)) = after.zip(before).filter(|_| is_known(format_of(&patchset))) else { return true };
+    let Some((after, before)) = after.zip(before) else { return true };
+    if !is_known(patchset.map_or(1, Node::patch_format)) {
+        return true;
+    }
+
+    let Some(patchset) = patchset else { return false };
     let version = |[admin_epoch, epoch, num_updates]: [c_int; 3]| Version { admin_epoch, epoch, num_updates };
-    let (from, to) = patch_versions_or(&patchset, version(*before), version(*after));
+    let (from, to) = patchset.patch_versions_or(version(*before), version(*after));
     *before = [from.admin_epoch, from.epoch, from.num_updates];
     *after = [to.admin_epoch, to.epoch, to.num_updates];
     false
@@ -135,10 +137,14 @@ unsafe extern "C-unwind" fn xml_apply_patchset(
     patchset: Option<Node>,
     check_version: bool,
 ) -> c_int {
-    let Some(patchset) = patchset.and_then(Node::read) else { return 0 };
-    let Some(cib) = cib.filter(|_| is_known(format_of(&patchset))) else { return -libc::EINVAL };
+    let Some(patchset) = patchset.filter(|patchset| patchset.is_element()) else { return 0 };
+    let Some(cib) = cib else { return -libc::EINVAL };
+    if !is_known(patchset.patch_format()) {
+        return -libc::EINVAL;
+    }
+
     // SAFETY: deleted nodes are not used again, by the header's contract
-    let Err(error) = (unsafe { apply_patchset(cib, patchset, check_version, Values::Plain) }) else { return 0 };
+    let Err(error) = (unsafe { cib.apply(patchset, check_version, Values::Plain) }) else { return 0 };
     match error {
         PatchError::Newer { .. } => log!(Debug, c"xml_apply_patchset", "{error}"),
         PatchError::Older { .. } | PatchError::Digest { .. } => log!(Info, c"xml_apply_patchset", "{error}"),

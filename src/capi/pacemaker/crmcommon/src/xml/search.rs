@@ -11,17 +11,9 @@ use sys_xml::live::{Matches, Node};
 
 type Helper = unsafe extern "C-unwind" fn(Node, *mut c_void);
 
-fn search(node: Option<Node>, xpath: Option<&CStr>) -> Option<Matches> {
-    node?.search(xpath.filter(|xpath| !xpath.is_empty())?)
-}
-
 /// Returns the element of each match in a node's document.
 fn all_matches(node: Option<Node>, xpath: Option<&CStr>) -> Vec<Option<Node>> {
-    let Some(matches) = search(node, xpath) else { return Vec::new() };
-    let found = (0..matches.count()).map(|index| matches.take(index)).collect();
-    // SAFETY: not used again
-    unsafe { matches.free() };
-    found
+    node.zip(xpath.filter(|xpath| !xpath.is_empty())).and_then(|(node, xpath)| node.find_all(xpath)).unwrap_or_default()
 }
 
 /// Returns the only match in a node's document. Logs why there is none.
@@ -30,7 +22,7 @@ fn only_match(node: Option<Node>, xpath: &CStr, level: c_int) -> Option<Node> {
     if let [only] = found[..] {
         return only;
     }
-    if let Some(logger) = Logger::at(level, c"get_xpath_object") {
+    if let Some(logger) = Logger::at(level, c"get_xpath_object").filter(|logger| logger.is_enabled()) {
         let path = |node: Option<Node>| node.map_or_else(|| c"unknown path".to_owned(), Node::xpath);
         let (xpath, problem) = (decode(xpath), if found.is_empty() { "No match" } else { "Too many matches" });
         logger.write(&format!("{problem} for {xpath} in {}", decode(&path(node))));
@@ -50,7 +42,7 @@ fn section_xpath(name: Text) -> Option<String> {
 #[entry(on_panic = None)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn xpath_search(node: Option<Node>, xpath: Text) -> Option<Matches> {
-    search(node, xpath.get())
+    node?.search(xpath.get().filter(|xpath| !xpath.is_empty())?)
 }
 
 /// Takes a match out of a result.
@@ -116,11 +108,12 @@ unsafe extern "C-unwind" fn get_xpath_object_relative(xpath: Text, node: Option<
 unsafe extern "C-unwind" fn expand_idref(element: Option<Node>, top: Option<Node>) -> Option<Node> {
     let element = element?;
     let Some(id) = element.value(c"id-ref") else { return Some(element) };
+    let name = element.name();
     let all = top.unwrap_or(element).document().walk();
-    let mut found = all.filter(|node| node.name() == element.name() && node.value(c"id").as_ref() == Some(&id));
+    let mut found = all.filter(|node| node.is_named(name) && node.has_value(c"id", Some(&id)));
     let only = found.next().filter(|_| found.next().is_none());
     if only.is_none() {
-        let (name, id) = (decode(element.name()), decode(&id));
+        let (name, id) = (decode(name), decode(&id));
         log!(Error, c"expand_idref", "Invalid configuration: id-ref '{id}' does not refer to exactly one {name}");
     }
     only

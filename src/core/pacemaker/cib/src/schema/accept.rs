@@ -48,6 +48,16 @@ pub enum Refusal {
 }
 
 impl<E: Engine> Schemas<E> {
+    /// Checks a CIB by the index of the schema that it names. Returns `None` if it needs an upgrade.
+    #[must_use]
+    pub fn accept_schema(&self, place: Option<usize>) -> Option<Acceptance> {
+        let catalogue = self.catalogue();
+        if place < catalogue.minimum() {
+            return None;
+        }
+        Some(if catalogue.name(place) == NONE { Acceptance::Unchecked } else { Acceptance::AsItIs })
+    }
+
     /// Checks a CIB, and upgrades it if necessary.
     ///
     /// # Errors
@@ -56,9 +66,8 @@ impl<E: Engine> Schemas<E> {
         let catalogue = self.catalogue();
         let named = document.attribute(document.root(), "validate-with");
         let (place, minimum) = (catalogue.index_of(named), catalogue.minimum());
-        if place >= minimum {
-            let is_unchecked = catalogue.name(place) == NONE;
-            return Ok(if is_unchecked { Acceptance::Unchecked } else { Acceptance::AsItIs });
+        if let Some(acceptance) = self.accept_schema(place) {
+            return Ok(acceptance);
         }
         let claimed = named.unwrap_or("(none)").to_owned();
         let update = self.update_fully(document);

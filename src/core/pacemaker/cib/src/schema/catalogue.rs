@@ -104,7 +104,8 @@ impl Catalogue {
     #[must_use]
     pub fn index_of(&self, name: Option<&str>) -> Option<usize> {
         let name = name.unwrap_or(NONE);
-        self.schemas.iter().position(|schema| schema.name.eq_ignore_ascii_case(name))
+        // Most CIBs name a recent one.
+        self.schemas.iter().rposition(|schema| schema.name.eq_ignore_ascii_case(name))
     }
 
     /// Returns the name of the schema at an index, or `unknown` if there is none (`get_schema_name()`).

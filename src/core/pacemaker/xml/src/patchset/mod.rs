@@ -9,11 +9,11 @@ mod paths;
 mod positions;
 mod v1;
 
-pub use create::Patchset;
-pub use paths::{PatchPath, PathStep, Reach, patch_paths};
+pub use apply::{apply_changes, check_patch_digest, check_patch_version};
+pub use create::{Patchset, create_patchset, raise_version};
 pub use v1::{MARKER as DIFFERENCE_MARKER, v1_changes_configuration};
 
-use crate::{document::Document, node::Element};
+use crate::{document::Document, node::Element, tree::Tree};
 use std::fmt;
 
 /// The version of a CIB. The fields are compared in this order; missing ones are 0.
@@ -35,6 +35,10 @@ impl Version {
     /// `default`. Invalid numbers become -1.
     #[must_use]
     pub fn of(document: &Document, node: Element, default: Version) -> Version {
+        Version::in_tree(document, node, default)
+    }
+
+    fn in_tree<T: Tree>(document: &T, node: T::Node, default: Version) -> Version {
         Version {
             admin_epoch: document.integer(node, FIELDS[0]).unwrap_or(default.admin_epoch),
             epoch: document.integer(node, FIELDS[1]).unwrap_or(default.epoch),
@@ -98,11 +102,12 @@ fn failed(reason: String) -> Result<(), PatchError> {
 }
 
 /// Returns a patchset's format; the default is 1.
-fn format(patchset: &Document) -> i32 {
+#[must_use]
+pub fn patch_format(patchset: &impl Tree) -> i32 {
     format_at(patchset, patchset.root())
 }
 
-fn format_at(document: &Document, patchset: Element) -> i32 {
+fn format_at<T: Tree>(document: &T, patchset: T::Node) -> i32 {
     document.integer(patchset, "format").unwrap_or(1)
 }
 
@@ -114,7 +119,7 @@ pub fn patch_versions(patchset: &Document) -> (Version, Version) {
 
 /// Returns the source and target version of a patchset. Missing fields are taken from `from` and `to`.
 #[must_use]
-pub fn patch_versions_or(patchset: &Document, from: Version, to: Version) -> (Version, Version) {
+pub fn patch_versions_or(patchset: &impl Tree, from: Version, to: Version) -> (Version, Version) {
     versions_at(patchset, patchset.root(), from, to)
 }
 
@@ -124,8 +129,8 @@ pub fn patch_versions_in(message: &Document, patchset: Element) -> (Version, Ver
     versions_at(message, patchset, Version::default(), Version::default())
 }
 
-fn versions_at(patchset: &Document, top: Element, from: Version, to: Version) -> (Version, Version) {
-    let child = |node: Option<Element>, name: &str| patchset.child(node?, Some(name));
+fn versions_at<T: Tree>(patchset: &T, top: T::Node, from: Version, to: Version) -> (Version, Version) {
+    let child = |node: Option<T::Node>, name: &str| patchset.child(node?, Some(name));
     let root = Some(top);
     let [source, target] = match format_at(patchset, top) {
         1 => ["diff-removed", "diff-added"].map(|half| {
@@ -135,6 +140,6 @@ fn versions_at(patchset: &Document, top: Element, from: Version, to: Version) ->
         2 => ["source", "target"].map(|side| child(child(root, "version"), side)),
         _ => [None, None],
     };
-    let named = |node: Option<Element>, default| node.map_or(default, |node| Version::of(patchset, node, default));
+    let named = |node: Option<T::Node>, default| node.map_or(default, |node| Version::in_tree(patchset, node, default));
     (named(source, from), named(target, to))
 }

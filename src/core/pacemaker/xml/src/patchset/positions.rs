@@ -1,72 +1,93 @@
 //! Positions among siblings while a patchset is applied. Counting from the first child for each change would be quadratic.
 
-use crate::{document::Document, node::Element, rank_index::RankIndex};
+use crate::{rank_index::RankIndex, tree::Tree};
 use rustc_hash::{FxHashMap, FxHashSet};
+use std::hash::Hash;
 
 /// The positions of children that are deleted or moved to the end one by one.
-#[derive(Default)]
-pub(super) struct Departures {
+pub(super) struct Departures<Node> {
     /// The original index of each child that is still in its place, for the parents in `ranks`.
-    indexes: FxHashMap<Element, usize>,
-    ranks: FxHashMap<Element, RankIndex>,
+    indexes: FxHashMap<Node, usize>,
+    ranks: FxHashMap<Node, RankIndex>,
 }
 
-impl Departures {
+impl<Node> Default for Departures<Node> {
+    fn default() -> Self {
+        Departures { indexes: FxHashMap::default(), ranks: FxHashMap::default() }
+    }
+}
+
+impl<Node: Copy + Eq + Hash> Departures<Node> {
     /// Records that a node is about to move to the end. Returns its position, or `None` if it has moved before.
-    pub(super) fn record_move(&mut self, document: &Document, node: Element) -> Option<usize> {
-        let Some(parent) = document.parent(node) else { return Some(0) };
+    pub(super) fn record_move(&mut self, tree: &impl Tree<Node = Node>, node: Node) -> Option<usize> {
+        let Some(parent) = tree.parent(node) else { return Some(0) };
         self.ranks.entry(parent).or_insert_with(|| {
-            self.indexes.extend(document.children(parent).zip(0..));
-            RankIndex::new(document.children(parent).count())
+            self.indexes.extend(tree.children(parent).zip(0..));
+            RankIndex::new(tree.children(parent).count())
         });
-        self.record_removal(document, node)
+        self.record_removal(tree, node)
     }
 
     /// Records that a node is about to leave its place. Returns its position if its siblings are counted.
-    pub(super) fn record_removal(&mut self, document: &Document, node: Element) -> Option<usize> {
+    pub(super) fn record_removal(&mut self, tree: &impl Tree<Node = Node>, node: Node) -> Option<usize> {
         let index = self.indexes.remove(&node)?;
-        let ranks = self.ranks.get_mut(&document.parent(node)?)?;
+        let ranks = self.ranks.get_mut(&tree.parent(node)?)?;
         ranks.remove(index);
         Some(ranks.before(index))
     }
 }
 
 /// A place among the children of a parent, for insertions in the order of their positions.
-pub(super) struct Cursor {
-    /// The children before the place.
-    passed: FxHashSet<Element>,
+pub(super) struct Cursor<Node> {
+    /// The number of children before the place.
+    position: usize,
     /// The child after the place; `None` at the end.
-    next: Option<Element>,
+    next: Option<Node>,
+    /// The children before the place, once a node has moved. Only then does it matter which they are.
+    passed: Option<FxHashSet<Node>>,
+    parent: Node,
 }
 
-impl Cursor {
+impl<Node: Copy + Eq + Hash> Cursor<Node> {
     /// Creates a cursor before the first child.
-    pub(super) fn new(document: &Document, parent: Element) -> Cursor {
-        Cursor { passed: FxHashSet::default(), next: document.first_child(parent) }
+    pub(super) fn new(tree: &impl Tree<Node = Node>, parent: Node) -> Self {
+        Cursor { position: 0, next: tree.first_child(parent), passed: None, parent }
     }
 
     /// Returns the number of children before the place.
     pub(super) fn position(&self) -> usize {
-        self.passed.len()
+        self.position
     }
 
     /// Advances to a position, or to the end if there are fewer children. `moving` is a child that does not count.
     /// Returns the child after the place.
-    pub(super) fn advance(&mut self, document: &Document, position: usize, moving: Option<Element>) -> Option<Element> {
+    pub(super) fn advance(
+        &mut self,
+        tree: &impl Tree<Node = Node>,
+        position: usize,
+        moving: Option<Node>,
+    ) -> Option<Node> {
         if let Some(node) = moving {
-            self.passed.remove(&node);
+            let passed = self.passed.get_or_insert_with(|| tree.children(self.parent).take(self.position).collect());
+            self.position -= usize::from(passed.remove(&node));
         }
-        while let Some(next) = self.next.filter(|next| self.position() < position || Some(*next) == moving) {
+
+        while let Some(next) = self.next
+            && (self.position < position || Some(next) == moving)
+        {
             if Some(next) != moving {
-                self.passed.insert(next);
+                self.position += 1;
+                if let Some(passed) = &mut self.passed {
+                    passed.insert(next);
+                }
             }
-            self.next = document.next(next);
+            self.next = tree.next(next);
         }
         self.next
     }
 
     /// Records that a node was inserted at the place. The place is then before that node.
-    pub(super) fn record_insertion(&mut self, node: Element) {
+    pub(super) fn record_insertion(&mut self, node: Node) {
         self.next = Some(node);
     }
 }

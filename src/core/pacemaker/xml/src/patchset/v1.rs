@@ -8,7 +8,7 @@
 //! The reference no longer removes attributes and comments and no longer adds comments, and it lists removed attributes among the
 //! existing ones. Its digest check then prevents it from applying such a patchset. Systole applies them.
 
-use super::{FIELDS, PatchError, Patchset, failed};
+use super::{FIELDS, PatchError, Patchset, apply::check_depth, failed};
 use crate::{
     compare::Side,
     digest::patched_digest,
@@ -55,8 +55,13 @@ impl Document {
         if !self.is_dirty() {
             return None;
         }
+        self.patchset_v1_from(old, feature_set, self.configuration_changed())
+    }
+
+    /// Does the same without tracking. `configuration` says whether `/cib/configuration` changed.
+    #[must_use]
+    pub fn patchset_v1_from(&self, old: &Document, feature_set: &str, configuration: bool) -> Option<Patchset> {
         let mut diff = self.difference(old, feature_set)?;
-        let configuration = self.configuration_changed();
         let root = diff.root();
         for (name, cib) in [("diff-removed", old), ("diff-added", self)] {
             let Some(half) = diff.child(root, Some(name)) else { continue };
@@ -137,7 +142,7 @@ impl Document {
 
     /// Appends a copy of a patchset's node without its markers. Fails if the tree would get too deep.
     fn append_new(&mut self, parent: Element, patchset: &Document, child: Element) -> Result<(), PatchError> {
-        self.check_depth(parent, patchset, child)?;
+        check_depth(self, parent, patchset, child)?;
         let new = self.insert_copy(parent, None, patchset, child);
         for node in self.walk(new).nodes().collect::<Vec<_>>() {
             self.remove_attribute(node, MARKER);

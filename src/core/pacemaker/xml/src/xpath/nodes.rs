@@ -8,6 +8,7 @@ use super::{
 use crate::{
     document::Document,
     node::{Element, Kind},
+    tree::Tree,
     walk::Step,
 };
 use std::borrow::Cow;

@@ -10,17 +10,9 @@ use core_xml::Form;
 use std::{fs::File, io, os::unix::fs::OpenOptionsExt};
 use sys_xml::live::Node;
 
-/// Returns a tree as pacemaker writes it, without its text.
-fn dump(node: Node, form: Form) -> String {
-    if let Some(comment) = node.comment() {
-        return format!("<!--{}-->{}", super::decode(comment), if form == Form::Formatted { "\n" } else { "" });
-    }
-    node.read().map_or_default(|document| document.text_with(document.root(), form, escapes()))
-}
-
 /// Writes a tree to a file. Returns the number of bytes.
 fn write(node: Node, file: File, compress: bool) -> io::Result<usize> {
-    sys_cib::write_content(file, &core_types::text::to_bytes(&dump(node, Form::Formatted)), compress)
+    sys_cib::write_content(file, &core_types::text::to_bytes(&node.dump(Form::Formatted, escapes())), compress)
 }
 
 /// Writes a tree to a file for debugging. Without a name, creates a temporary file that only this user can read.

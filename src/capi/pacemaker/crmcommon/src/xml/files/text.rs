@@ -1,7 +1,8 @@
 //! The parsers and writers of pacemaker 2.1.
 
-use super::{dump, write};
-use crate::xml::Text;
+use super::write;
+use crate::xml::escapes;
+use capi_ffi::Text;
 use capi_ffi::pacemaker::{entry, log, malloc_bytes, malloc_text};
 use core_types::text::to_path;
 use core_xml::Form;
@@ -13,7 +14,7 @@ use std::{
     os::fd::FromRawFd,
     ptr::null_mut,
 };
-use sys_xml::live::{self, Node};
+use sys_xml::live::{self, Node, Parsed};
 
 unsafe extern "C" {
     static stdin: *mut libc::FILE;
@@ -31,9 +32,8 @@ fn read_standard_input() -> Vec<u8> {
     }
 }
 
-/// Parses a text, which `source` describes for the log. Returns what can be recovered after an error.
-fn parse(text: &[u8], source: &str, name: Option<&std::ffi::CStr>) -> Option<Node> {
-    let parsed = live::parse(text, name);
+/// Returns what a parser has recovered from a text, and logs its error. `source` describes the text.
+fn root_of(parsed: Parsed, source: &str) -> Option<Node> {
     if parsed.error.is_some() || parsed.root.is_none() {
         let (how, error) = (parsed.root.map_or("", |_| " fully"), parsed.error.unwrap_or_default());
         log!(Error, c"string2xml", "Couldn't{how} parse {source} {error}");
@@ -57,14 +57,14 @@ fn size_or_errno(written: io::Result<usize>, name: Text) -> c_int {
 #[entry(on_panic = None)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn string2xml(text: Text) -> Option<Node> {
-    parse(text.get()?.to_bytes(), "a string", None)
+    root_of(live::parse(text.get()?.to_bytes(), None), "a string")
 }
 
 /// Parses standard input.
 #[entry(on_panic = None)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn stdin2xml() -> Option<Node> {
-    parse(&read_standard_input(), "standard input", None)
+    root_of(live::parse(&read_standard_input(), None), "standard input")
 }
 
 /// Parses a file, which may be compressed, and drops its text. Null and `-` stand for standard input.
@@ -75,26 +75,21 @@ unsafe extern "C-unwind" fn filename2xml(name: Text) -> Option<Node> {
     let content = sys_cib::read_content(&to_path(&source))
         .inspect_err(|error| log!(Error, c"filename2xml", "Could not read {source}: {}", sys_cib::os_error(error)))
         .ok()?;
-    let root = parse(&content, &source, name.get())?;
-    for text in root.walk().filter(|node| node.is_text()) {
-        // SAFETY: a node of the new tree that has no children; the walk has already found its successor
-        unsafe { text.remove() };
-    }
-    Some(root)
+    root_of(live::parse_without_text(&content, name.get()), &source)
 }
 
 /// Returns a tree in one line, for free(3).
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn dump_xml_unformatted(node: Option<Node>) -> *mut c_char {
-    malloc_text(&node.map_or_default(|node| dump(node, Form::Compact)))
+    malloc_text(&node.map_or_default(|node| node.dump(Form::Compact, escapes())))
 }
 
 /// Returns a tree with one line for each tag, for free(3).
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn dump_xml_formatted(node: Option<Node>) -> *mut c_char {
-    malloc_text(&node.map_or_default(|node| dump(node, Form::Formatted)))
+    malloc_text(&node.map_or_default(|node| node.dump(Form::Formatted, escapes())))
 }
 
 /// Returns a tree with its text as libxml2 writes it, for free(3).
@@ -129,11 +124,14 @@ unsafe extern "C-unwind" fn write_xml_fd(
     compress: gboolean,
 ) -> c_int {
     let Some(node) = node.filter(|_| descriptor > 0) else { return -libc::EINVAL };
-    // SAFETY: fcntl(2): only reads the flags, and accepts any number
-    match unsafe { libc::fcntl(descriptor, libc::F_GETFL) } {
-        ..0 => -libc::EBADF,
-        flags if flags & libc::O_ACCMODE == libc::O_RDONLY => -libc::EINVAL,
-        // SAFETY: an open descriptor that the caller gives up, by the header's contract
-        _ => size_or_errno(write(node, unsafe { File::from_raw_fd(descriptor) }, compress != 0), name),
-    }
+
+    // SAFETY: fcntl(2) accepts any number. The caller gives up a descriptor that is open for writing, by the header's contract.
+    let file = unsafe {
+        match libc::fcntl(descriptor, libc::F_GETFL) {
+            ..0 => return -libc::EBADF,
+            flags if flags & libc::O_ACCMODE == libc::O_RDONLY => return -libc::EINVAL,
+            _ => File::from_raw_fd(descriptor),
+        }
+    };
+    size_or_errno(write(node, file, compress != 0), name)
 }

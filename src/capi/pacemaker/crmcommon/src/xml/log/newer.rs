@@ -1,16 +1,19 @@
 //! The functions since pacemaker 2.1.6.
 
-use super::copy_of;
 use crate::xml::{Text, escapes};
 use capi_ffi::pacemaker::{Logger, entry};
 use core_xml::Outline;
 use sys_xml::live::Node;
 
 fn log_tree(logger: &Logger, text: Text, node: Option<Node>) {
+    if !logger.is_enabled() {
+        return;
+    }
+
     let prefix = text.decoded().filter(|text| !text.is_empty()).map_or_default(|text| format!("{text} "));
     let Some(node) = node else { return logger.write(&format!("{prefix}No data to dump as XML")) };
     let outline = Outline { level: Some(1), escapes: escapes(), ..Outline::new("") };
-    for line in copy_of(node).iter().flat_map(|(document, top)| outline.tree(document, *top)) {
+    for line in node.outline(outline) {
         let (line, is_comment) = (&line[1..], line.trim_start().starts_with("<!--"));
         logger.write(&format!("{}{line}", if is_comment { "" } else { &prefix }));
     }

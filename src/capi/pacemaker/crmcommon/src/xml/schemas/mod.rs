@@ -4,8 +4,8 @@
 mod validation;
 
 use super::decode;
-use capi_ffi::Spare;
 use capi_ffi::pacemaker::{entry, log, log_line_of};
+use capi_ffi::{InOut, Out, Spare};
 use core_cib::schema::{Acceptance, Line, Schemas};
 use core_types::Level;
 use core_xml::Document;
@@ -49,12 +49,18 @@ fn number(index: Option<usize>) -> c_int {
     index.and_then(|index| c_int::try_from(index).ok()).unwrap_or(-1)
 }
 
-/// Puts a new tree in the place of a CIB, which is freed. Returns false if the document is too deep.
-fn replace(cib: &mut Node, document: &Document) -> bool {
-    let Some(new) = Node::from_document(document) else { return false };
-    // SAFETY: the caller uses only the new CIB, by the header's contract
-    unsafe { std::mem::replace(cib, new).free() };
-    true
+/// The CIB of a C caller that lets a function free it and put another in its place. Only such a caller creates one.
+#[repr(transparent)]
+struct Replaceable(Node);
+
+impl Replaceable {
+    /// Puts a new tree in the place of the CIB, which is freed. Returns false if the document is too deep.
+    fn replace(&mut self, document: &Document) -> bool {
+        let Some(new) = Node::from_document(document) else { return false };
+        // SAFETY: the caller uses only the new CIB, by the type's invariant
+        unsafe { std::mem::replace(&mut self.0, new).free() };
+        true
+    }
 }
 
 /// Why a CIB cannot be used.
@@ -73,8 +79,8 @@ fn schema_of(cib: Node, schemas: &Schemas<Folder>) -> Option<usize> {
     index.filter(|_| !cfg!(pacemaker_3) || name.as_deref() == Some(catalogue.name(index)))
 }
 
-/// Upgrades a CIB if its schema is too old. Otherwise, reads only its root.
-fn make_usable(cib: &mut Node, to_log: bool) -> Result<(), Unusable> {
+/// Upgrades a CIB if its schema is too old. Otherwise, reads only the name of that.
+fn make_usable(cib: &mut Replaceable, to_log: bool) -> Result<(), Unusable> {
     let complain = |level, text: &str| {
         if to_log {
             log_line_of(level, "cli_config_update", c"schemas.c", text);
@@ -85,12 +91,15 @@ fn make_usable(cib: &mut Node, to_log: bool) -> Result<(), Unusable> {
         }
     };
     let acceptance = with_schemas(to_log, |schemas| {
-        let named = schema_of(*cib, schemas);
+        let named = schema_of(cib.0, schemas);
         if named.is_none() && cfg!(pacemaker_3) {
             return Err(Unusable::NoSchema);
         }
-        let document = if named < schemas.catalogue().minimum() { cib.read() } else { cib.read_attributes() };
-        Ok(schemas.accept(&document.ok_or(Unusable::NoSchema)?))
+
+        match schemas.accept_schema(named) {
+            Some(acceptance) => Ok(Ok(acceptance)),
+            None => Ok(schemas.accept(&cib.0.read().ok_or(Unusable::NoSchema)?)),
+        }
     })?;
     match acceptance {
         Ok(Acceptance::AsItIs) => Ok(()),
@@ -100,7 +109,7 @@ fn make_usable(cib: &mut Node, to_log: bool) -> Result<(), Unusable> {
             complain(Level::Warning, text);
             Ok(())
         }
-        Ok(Acceptance::Upgraded(document)) => replace(cib, &document).then_some(()).ok_or(Unusable::TooOld),
+        Ok(Acceptance::Upgraded(document)) => cib.replace(&document).then_some(()).ok_or(Unusable::TooOld),
         Err(refusal) => {
             complain(Level::Error, &refusal.to_string());
             Err(Unusable::TooOld)
@@ -112,14 +121,14 @@ fn make_usable(cib: &mut Node, to_log: bool) -> Result<(), Unusable> {
 #[entry(on_panic = GFALSE)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn cli_config_update(
-    cib: Option<&mut Option<Node>>,
-    schema: Option<&mut c_int>,
+    cib: InOut<Option<Replaceable>>,
+    schema: Out<c_int>,
     to_log: gboolean,
 ) -> gboolean {
     let Some(Some(cib)) = cib else { return GFALSE };
     let is_usable = make_usable(cib, to_log != 0).is_ok();
     if let Some(schema) = schema {
-        *schema = number(with_schemas(true, |schemas| schema_of(*cib, schemas)));
+        schema.write(number(with_schemas(true, |schemas| schema_of(cib.0, schemas))));
     }
     is_usable.into()
 }
@@ -127,7 +136,7 @@ unsafe extern "C-unwind" fn cli_config_update(
 /// Does the same, and returns a standard code.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_update_configured_schema(cib: Option<&mut Option<Node>>) -> c_int {
+unsafe extern "C-unwind" fn pcmk_update_configured_schema(cib: InOut<Option<Replaceable>>) -> c_int {
     const CIB_CORRUPT: c_int = -1007;
     let Some(cib) = cib else { return libc::EINVAL };
     match cib.as_mut().map_or(Err(Unusable::NoSchema), |cib| make_usable(cib, true)) {

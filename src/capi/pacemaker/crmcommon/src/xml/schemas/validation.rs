@@ -1,8 +1,9 @@
 //! The functions for single schemas, which pacemaker 3.0 has made internal.
 
-use super::{number, replace, with_schemas};
+use super::{Replaceable, number, with_schemas};
 use crate::xml::{Text, constant, escapes};
 use capi_ffi::pacemaker::{c_text, entry};
+use capi_ffi::{InOut, Out};
 use core_cib::CibError;
 use core_cib::schema::{NONE, Subject, UpgradeMode, numbered};
 use core_types::Level;
@@ -94,23 +95,23 @@ unsafe extern "C-unwind" fn validate_xml_verbose(node: Option<Node>) -> gboolean
 #[entry(on_panic = CibError::Transform.rc())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn update_validation(
-    cib: Option<&mut Option<Node>>,
-    best: Option<&mut c_int>,
+    cib: InOut<Option<Replaceable>>,
+    best: Out<c_int>,
     newest: c_int,
     transform: gboolean,
     to_log: gboolean,
 ) -> c_int {
     let Some(best) = best else { return -libc::EINVAL };
-    *best = 0;
+    let best = best.write(0);
     let Some(Some(cib)) = cib else { return -libc::EINVAL };
-    let Some(document) = cib.read() else { return -libc::EINVAL };
+    let Some(document) = cib.0.read() else { return -libc::EINVAL };
     let mode = if transform == 0 { UpgradeMode::AsItIs } else { UpgradeMode::Transform };
     let update = with_schemas(to_log != 0, |schemas| schemas.update(&document, usize::try_from(newest).ok(), mode));
-    if update.transformed.is_some_and(|transformed| !replace(cib, &transformed)) {
+    if update.transformed.is_some_and(|transformed| !cib.replace(&transformed)) {
         return CibError::Transform.rc();
     }
     if let Some(schema) = update.schema {
-        cib.set(c"validate-with", c_text(&schema));
+        cib.0.set(c"validate-with", c_text(&schema));
     }
     *best = number(update.best);
     update.outcome.map_or_else(CibError::rc, |()| 0)
