@@ -47,8 +47,9 @@ enum Daemons {
     Pacemaker,
 }
 
-const PROGRAMS: [Program; 4] = [
+const PROGRAMS: [Program; 5] = [
     Program { name: "local", source: "calls_local", daemons: Daemons::None, takes_cib: true },
+    Program { name: "xml", source: "calls_xml", daemons: Daemons::None, takes_cib: true },
     Program { name: "pacemaker", source: "calls_pacemaker", daemons: Daemons::Pacemaker, takes_cib: true },
     Program { name: "corosync", source: "calls_corosync", daemons: Daemons::Corosync, takes_cib: false },
     Program { name: "socket", source: "calls_corosync", daemons: Daemons::CorosyncWithSockets, takes_cib: false },
