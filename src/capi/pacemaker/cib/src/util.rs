@@ -115,7 +115,7 @@ unsafe extern "C-unwind" fn cib_apply_patch_event(
     }
 
     let Some(copy) = Tree::copy_of(input) else { return -libc::ENOMEM };
-    let applied = output.insert(copy).apply(patchset).map_or_else(|error| CibError::from(error).rc(), |()| 0);
+    let applied = output.insert(copy).apply(&patchset).map_or_else(|error| CibError::from(error).rc(), |()| 0);
     if applied == 0 || applied == CibError::OldData.rc() {
         return 0;
     }

@@ -115,7 +115,7 @@ impl Tree {
     }
 
     /// Applies a patchset to a CIB, if it is for the CIB's version.
-    pub(crate) fn apply(&mut self, patchset: Document) -> Result<(), PatchError> {
+    pub(crate) fn apply(&mut self, patchset: &Document) -> Result<(), PatchError> {
         // SAFETY: nobody has a node of a `Tree` while it changes
         unsafe { live::apply_patchset(self.0, patchset, true, Values::Relayable) }
     }

@@ -6,7 +6,6 @@ use core_xml::{
     Document, Editable, PatchError, Tracked, Tree, Version, apply_changes, check_patch_digest, check_patch_version,
     patch_format,
 };
-use std::borrow::Borrow;
 
 impl Tracking {
     fn view(self) -> Option<View> {
@@ -86,12 +85,12 @@ impl Node {
 /// No handle of a deleted node is used again. Format 1 replaces all nodes below `cib`.
 pub unsafe fn apply_patchset(
     cib: Node,
-    patchset: impl Borrow<Document>,
+    patchset: &Document,
     check_version: bool,
     values: Values,
 ) -> Result<(), PatchError> {
     // SAFETY: the caller's contract, passed on
-    unsafe { apply(cib, patchset.borrow(), check_version, values) }
+    unsafe { apply(cib, patchset, check_version, values) }
 }
 
 /// See [`apply_patchset`].

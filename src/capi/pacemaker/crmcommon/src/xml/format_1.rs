@@ -91,7 +91,7 @@ unsafe extern "C-unwind" fn apply_xml_diff(old: Option<Node>, diff: Option<Node>
         ["digest", "crm_feature_set"].map(|name| diff.attribute(diff.root(), name).map(str::to_owned));
     diff.remove_attributes(diff.root(), |name| matches!(name, "digest" | "format"));
     // SAFETY: there are no other handles of the copy's nodes
-    if let Err(error) = unsafe { apply_patchset(new, diff, false, Values::Plain) } {
+    if let Err(error) = unsafe { apply_patchset(new, &diff, false, Values::Plain) } {
         log!(Error, c"apply_xml_diff", "{error}");
         return GFALSE;
     }
