@@ -40,7 +40,7 @@ const HEADERS: [Header; 8] = [
     Header { name: "Tmr", folder: "tmr", macros: "" },
 ];
 
-/// The argument types of `capi-ais`, and types with the same ABI that cbindgen knows.
+/// The argument types of `capi-ffi`, and types with the same ABI that cbindgen knows.
 const WRAPPERS: [(&str, &str); 4] =
     [("InOut<", "Option<&mut "), ("Out<", "Option<&mut "), ("In<", "Option<&"), ("Enum<", "MaybeUninit<")];
 

@@ -3,16 +3,17 @@
 //! An entry point is `unsafe`, and its C caller promises what the header says. With these types in its signature, that one promise
 //! covers the body, which is then safe code. Each has the ABI of the pointer that it stands for.
 
-use core_types::text::from_bytes;
+use core_types::{CsError, text::from_bytes};
 use std::borrow::Cow;
 use std::ffi::{CStr, CString, c_char};
 use std::marker::PhantomData;
 use std::mem::MaybeUninit;
 use std::ptr::null;
+use zerocopy::TryFromBytes;
 
 /// A `const T *` that may be null.
 pub type In<'a, T> = Option<&'a T>;
-/// A `T *` for a result. It may be null.
+/// A `T *` for a result. It may be null. It does not overlap another argument.
 pub type Out<'a, T> = Option<&'a mut MaybeUninit<T>>;
 /// A `T *` that a function reads and changes. It may be null. For an object that a callback can reach, see [`crate::Handle`].
 pub type InOut<'a, T> = Option<&'a mut T>;
@@ -24,9 +25,42 @@ pub fn write_optional<T>(pointer: Out<T>, value: T) {
     }
 }
 
-/// A `const char *`: null, or a string that ends with NUL and does not change as long as `'a`.
+/// Creates and stores a result that the caller must free. Creates nothing if the pointer is null.
+pub fn write_with<T>(pointer: Out<T>, create: impl FnOnce() -> T) {
+    if let Some(place) = pointer {
+        place.write(create());
+    }
+}
+
+/// A value of the C enumeration `E`, in which a program may have stored any number.
 #[repr(transparent)]
 #[derive(Clone, Copy, Debug)]
+pub struct Enum<E>(u32, PhantomData<E>);
+
+impl<E> Enum<E> {
+    /// Wraps a number.
+    #[must_use]
+    pub const fn new(number: u32) -> Self {
+        Enum(number, PhantomData)
+    }
+}
+
+impl<E: TryFromBytes> Enum<E> {
+    /// Returns the value, or `InvalidParam` if the enumeration has none with this number.
+    pub fn get(self) -> Result<E, CsError> {
+        E::try_read_from_bytes(&self.0.to_ne_bytes()).map_err(|_| CsError::InvalidParam)
+    }
+}
+
+impl<E> PartialEq for Enum<E> {
+    fn eq(&self, other: &Self) -> bool {
+        self.0 == other.0
+    }
+}
+
+/// A `const char *`: null, or a string that ends with NUL and does not change as long as `'a`.
+#[repr(transparent)]
+#[derive(Clone, Copy, Debug, Default)]
 pub struct Text<'a>(*const c_char, PhantomData<&'a CStr>);
 
 impl<'a> Text<'a> {

@@ -19,7 +19,7 @@ mod pointers;
 mod ring;
 mod thread;
 
-pub use arguments::{In, InOut, Out, Text, write_optional};
+pub use arguments::{Enum, In, InOut, Out, Text, write_optional, write_with};
 pub use boundary::{call, is_unwinding, protect};
 pub use capi_entry::{entry, symbol_version};
 pub use dispatch::{Events, Frame, Lists, dispatch};

@@ -2,7 +2,8 @@
 
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{Enum, to_array};
+use capi_ais::{OK, to_array};
+use capi_ffi::Enum;
 use core_ais_messages::amf::{Assignment, Callback, HaState, Member};
 use core_ais_messages::{Change, Event};
 
@@ -18,7 +19,7 @@ pub(crate) fn deliver(callbacks: &SaAmfCallbacksT, event: Event) {
                 numberOfItems: list.len() as u32,
                 notification: list.as_mut_ptr(),
             };
-            capi_ffi::call(|| callback(&(&csi).into(), &mut { buffer }, members, Enum::OK));
+            capi_ffi::call(|| callback(&(&csi).into(), &mut { buffer }, members, OK));
         }
         _ => {}
     }

@@ -3,8 +3,8 @@
 use crate::session::LIBRARY;
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{Enum, In, Out, read_name, required};
-use capi_ffi::guard;
+use capi_ais::{OK, read_name, required};
+use capi_ffi::{Enum, In, Out, guard};
 use core_ais_messages::Name;
 use core_ais_messages::Request::Amf;
 use core_ais_messages::amf::{Invoker, NAME_VARIABLE, Operation, Request, Scope};
@@ -148,7 +148,7 @@ unsafe extern "C-unwind" fn saAmfHealthcheckConfirm(
     key: In<SaAmfHealthcheckKeyT>,
     result: Enum<SaAisErrorT>,
 ) -> u32 {
-    guard(|| run(handle, component, Operation::ConfirmHealthcheck { key: read_key(key)?, is_ok: result.is_ok() }))
+    guard(|| run(handle, component, Operation::ConfirmHealthcheck { key: read_key(key)?, is_ok: result == OK }))
 }
 
 /// Ends a health check.
@@ -170,7 +170,7 @@ unsafe extern "C-unwind" fn saAmfCSIQuiescingComplete(
     invocation: SaInvocationT,
     result: Enum<SaAisErrorT>,
 ) -> u32 {
-    guard(|| LIBRARY.session(handle)?.source.run(Amf(Request::QuiescingComplete { invocation, is_ok: result.is_ok() })))
+    guard(|| LIBRARY.session(handle)?.source.run(Amf(Request::QuiescingComplete { invocation, is_ok: result == OK })))
 }
 
 /// Answers a callback, in it or later. All but SA_AIS_OK is a failure of the component.
@@ -181,5 +181,5 @@ unsafe extern "C-unwind" fn saAmfResponse(
     invocation: SaInvocationT,
     result: Enum<SaAisErrorT>,
 ) -> u32 {
-    guard(|| LIBRARY.session(handle)?.source.run(Amf(Request::Response { invocation, is_ok: result.is_ok() })))
+    guard(|| LIBRARY.session(handle)?.source.run(Amf(Request::Response { invocation, is_ok: result == OK })))
 }

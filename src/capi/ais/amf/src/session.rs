@@ -2,9 +2,9 @@
 
 use crate::callbacks::deliver;
 use crate::types::*;
+use capi_ais::Library;
 use capi_ais::types::*;
-use capi_ais::{Enum, In, InOut, Library, Out};
-use capi_ffi::guard;
+use capi_ffi::{Enum, In, InOut, Out, guard};
 
 pub(crate) static LIBRARY: Library<SaAmfCallbacksT> = Library::new(b'B', 1, 1);
 

@@ -3,8 +3,8 @@
 use crate::session::{LIBRARY, query, update};
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{Enum, In, Out, check_flags, expect_reply, read_name, required, wait_for};
-use capi_ffi::guard;
+use capi_ais::{check_flags, code_of, expect_reply, read_name, required, wait_for};
+use capi_ffi::{In, Out, guard};
 use core_ais_messages::Request::Ckpt;
 use core_ais_messages::ckpt::{Access, Attributes, Query, Request, Update};
 use core_types::CsError;
@@ -157,7 +157,7 @@ unsafe extern "C-unwind" fn saCkptCheckpointSynchronizeAsync(
         let session = LIBRARY.owner(checkpoint)?;
         let callback = session.callbacks.saCkptCheckpointSynchronizeCallback.ok_or(CsError::Init)?;
         session.source.start(Ckpt(Request::Update(checkpoint, Update::Synchronize)), move |outcome| {
-            capi_ffi::call(|| callback(invocation, Enum::of(&outcome)));
+            capi_ffi::call(|| callback(invocation, code_of(&outcome)));
         })
     })
 }

@@ -3,9 +3,9 @@
 use crate::cursor::Cursor;
 use crate::session::{ITERATIONS, query};
 use crate::types::*;
+use capi_ais::required;
 use capi_ais::types::*;
-use capi_ais::{Enum, Out, required};
-use capi_ffi::{Lock, guard};
+use capi_ffi::{Enum, Lock, Out, guard};
 use core_ais_messages::ckpt::Chosen;
 use core_types::CsError;
 use std::sync::Arc;

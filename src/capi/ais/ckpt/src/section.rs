@@ -3,8 +3,8 @@
 use crate::session::{query, update};
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{In, Out, allocate, convert_error, expect_reply, fill, read_bytes, read_list, required, write_optional};
-use capi_ffi::guard;
+use capi_ais::{allocate, convert_error, expect_reply, fill, read_bytes, read_list, required};
+use capi_ffi::{In, Out, guard, write_optional};
 use core_ais_messages::ckpt::{Query, Read, SectionId, Update, Write};
 use core_ais_messages::limits::FRAME_MAX;
 use core_ais_messages::{Error, Reply};

@@ -3,8 +3,8 @@
 use crate::cursor::Cursor;
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{Enum, In, InOut, Library, Out, Table};
-use capi_ffi::{Lock, guard};
+use capi_ais::{Library, Table};
+use capi_ffi::{Enum, In, InOut, Lock, Out, guard};
 use core_ais_messages::Reply;
 use core_ais_messages::Request::Ckpt;
 use core_ais_messages::ckpt::{Query, Request, Update};

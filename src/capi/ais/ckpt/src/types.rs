@@ -1,8 +1,8 @@
 //! The types and constants of `saCkpt.h`, which is generated from this file.
 #![allow(non_camel_case_types, non_snake_case, missing_docs, reason = "the specification names fields and values")]
 
-use capi_ais::Enum;
 use capi_ais::types::{SaAisErrorT, SaInvocationT, SaSizeT, SaTimeT, SaUint8T, SaUint16T, SaUint32T, SaUint64T};
+use capi_ffi::Enum;
 use std::ffi::c_void;
 use zerocopy::TryFromBytes;
 

@@ -2,8 +2,8 @@
 
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{Enum, In, InOut, Library, MemberBuffer, Out, Tracking, expect_reply, required, to_array, wait_for};
-use capi_ffi::guard;
+use capi_ais::{Library, MemberBuffer, OK, Tracking, code_of, expect_reply, required, to_array, wait_for};
+use capi_ffi::{Enum, In, InOut, Out, guard};
 use core_ais_messages::Request::Clm;
 use core_ais_messages::clm::{Node, Request, View};
 use core_ais_messages::{Change, Event, Reply};
@@ -57,7 +57,7 @@ fn deliver(callbacks: &SaClmCallbacksT, event: Event) {
             numberOfItems: nodes.len() as u32,
             notification: nodes.as_mut_ptr(),
         };
-        capi_ffi::call(|| callback(&buffer, members, Enum::OK));
+        capi_ffi::call(|| callback(&buffer, members, OK));
     }
 }
 
@@ -166,7 +166,7 @@ unsafe extern "C-unwind" fn saClmClusterNodeGetAsync(
             let found = outcome.and_then(node_in);
             let unknown = Node { id, address: String::new(), name: Default::default(), boot_time: 0, initial_view: 0 };
             let node = found.unwrap_or_else(|_| describe_node(&unknown, Change::Removed));
-            capi_ffi::call(|| callback(invocation, &node, Enum::of(&found)));
+            capi_ffi::call(|| callback(invocation, &node, code_of(&found)));
         })
     })
 }

@@ -1,10 +1,10 @@
 //! The types and constants of `saClm.h`, which is generated from this file.
 #![allow(non_camel_case_types, non_snake_case, missing_docs, reason = "the specification names fields and values")]
 
-use capi_ais::Enum;
 use capi_ais::types::{
     SaAisErrorT, SaBoolT, SaInvocationT, SaNameT, SaTimeT, SaUint8T, SaUint16T, SaUint32T, SaUint64T,
 };
+use capi_ffi::Enum;
 
 /// A handle from saClmInitialize().
 pub type SaClmHandleT = SaUint64T;

@@ -17,7 +17,7 @@ mod table;
 mod tracking;
 pub mod types;
 
-pub use arguments::{Enum, In, InOut, Out, check_flags, read_name, required, to_array, write_optional};
+pub use arguments::{OK, check_flags, code_of, read_name, required, to_array};
 pub use buffers::{allocate, fill, free, read_bytes, read_list};
 pub use library::{Library, Session};
 pub use remote::{Remote, convert_error, wait_for};

@@ -4,11 +4,12 @@
 //! may also throw or end its thread. `capi_ffi::dispatch` is not used because it takes a megabyte of stack, which
 //! programs for openais need not have.
 
-use crate::arguments::{Enum, In, InOut, Out, required};
+use crate::arguments::{code_of, required};
 use crate::remote::{Remote, wait_for};
 use crate::source::Source;
 use crate::table::Table;
 use crate::types::{SA_HANDLE_INVALID, SaAisErrorT, SaDispatchFlagsT, SaSelectionObjectT, SaTimeT, SaVersionT};
+use capi_ffi::{Enum, In, InOut, Out};
 use core_ais_messages::{Reply, Request};
 use core_types::CsError;
 use std::ffi::{c_char, c_int};
@@ -135,7 +136,7 @@ impl<C: Copy + Default + Send + Sync> Library<C> {
         let object = self.objects.insert(handle, ());
         let started = session.source.start(request(object), move |outcome| {
             let opened = outcome.map(|_| object).inspect_err(|_| self.objects.forget(object));
-            capi_ffi::call(|| callback(invocation, opened.unwrap_or(SA_HANDLE_INVALID), Enum::of(&opened)));
+            capi_ffi::call(|| callback(invocation, opened.unwrap_or(SA_HANDLE_INVALID), code_of(&opened)));
         });
         started.inspect_err(|_| self.objects.forget(object))
     }

@@ -2,8 +2,8 @@
 
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{Enum, In, InOut, Library, Out, Table};
-use capi_ffi::guard;
+use capi_ais::{Library, Table};
+use capi_ffi::{Enum, In, InOut, Out, guard};
 use core_ais_messages::Event;
 use core_ais_messages::evt::Published;
 

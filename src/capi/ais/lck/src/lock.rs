@@ -3,8 +3,8 @@
 use crate::session::{LIBRARY, LOCKS};
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{Enum, Out, check_flags, expect_reply, required, wait_for};
-use capi_ffi::guard;
+use capi_ais::{check_flags, code_of, expect_reply, required, wait_for};
+use capi_ffi::{Enum, Out, guard};
 use core_ais_messages::Reply;
 use core_ais_messages::Request::Lck;
 use core_ais_messages::lck::{Mode, Request, Status, Wish};
@@ -83,7 +83,7 @@ unsafe extern "C-unwind" fn saLckResourceLockAsync(
             if outcome != Err(CsError::Interrupt) {
                 // a lock that was released before this dispatch must not be reported as granted
                 let status = resource_of(lock).and_then(|_| finish_lock(lock, outcome));
-                capi_ffi::call(|| callback(invocation, status.unwrap_or(Enum::new(0)), Enum::of(&status)));
+                capi_ffi::call(|| callback(invocation, status.unwrap_or(Enum::new(0)), code_of(&status)));
             }
         });
         started.inspect_err(|_| LOCKS.forget(lock))
@@ -116,7 +116,7 @@ unsafe extern "C-unwind" fn saLckResourceUnlockAsync(invocation: SaInvocationT, 
             if outcome.is_ok() {
                 LOCKS.forget(lock);
             }
-            capi_ffi::call(|| callback(invocation, Enum::of(&outcome)));
+            capi_ffi::call(|| callback(invocation, code_of(&outcome)));
         })
     })
 }

@@ -3,8 +3,8 @@
 use crate::session::LIBRARY;
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{In, Out, check_flags, read_name, required};
-use capi_ffi::guard;
+use capi_ais::{check_flags, read_name, required};
+use capi_ffi::{In, Out, guard};
 use core_ais_messages::Request::Lck;
 use core_ais_messages::lck::Request;
 use core_types::CsError;

@@ -1,7 +1,8 @@
 //! Lists of a queue group's members.
 
 use crate::types::{SaMsgQueueGroupMemberT, SaMsgQueueGroupNotificationBufferT, SaMsgQueueGroupNotificationT};
-use capi_ais::{Enum, MemberBuffer};
+use capi_ais::MemberBuffer;
+use capi_ffi::Enum;
 use core_ais_messages::msg::Group;
 use core_ais_messages::{Change, Name};
 

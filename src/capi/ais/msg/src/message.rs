@@ -3,11 +3,8 @@
 use crate::session::LIBRARY;
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{
-    Enum, In, InOut, Out, allocate, check_flags, expect_reply, fill, free, read_bytes, read_name, required, wait_for,
-    write_optional,
-};
-use capi_ffi::guard;
+use capi_ais::{allocate, check_flags, code_of, expect_reply, fill, free, read_bytes, read_name, required, wait_for};
+use capi_ffi::{In, InOut, Out, guard, write_optional};
 use core_ais_messages::Reply;
 use core_ais_messages::Request::Msg;
 use core_ais_messages::msg::{Message, Received, Request};
@@ -72,7 +69,7 @@ fn send_async(
     }
     let callback = session.callbacks.saMsgMessageDeliveredCallback.ok_or(CsError::Init)?;
     session.source.start(Msg(request), move |outcome| {
-        capi_ffi::call(|| callback(invocation, Enum::of(&outcome)));
+        capi_ffi::call(|| callback(invocation, code_of(&outcome)));
     })
 }
 

@@ -3,8 +3,8 @@
 use crate::session::LIBRARY;
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{In, InOut, Out, check_flags, expect_reply, read_name, required};
-use capi_ffi::guard;
+use capi_ais::{check_flags, expect_reply, read_name, required};
+use capi_ffi::{In, InOut, Out, guard};
 use core_ais_messages::Request::Msg;
 use core_ais_messages::msg::{Attributes, Options, Request, Thresholds};
 use core_types::CsError;

@@ -3,8 +3,8 @@
 use crate::members::list_members;
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{Enum, In, InOut, Library, Out, convert_error, required};
-use capi_ffi::guard;
+use capi_ais::{Library, code_of, convert_error, required};
+use capi_ffi::{Enum, In, InOut, Out, guard};
 use core_ais_messages::{Event, limits};
 
 pub(crate) static LIBRARY: Library<SaMsgCallbacksT> = Library::new(b'B', 3, 1);
@@ -24,7 +24,7 @@ fn deliver(callbacks: &SaMsgCallbacksT, event: Event) {
                 notification: queues.as_mut_ptr(),
                 queueGroupPolicy: Enum::new(group.as_ref().map_or(0, |group| group.policy as u32)),
             };
-            capi_ffi::call(|| callback(&name, &buffer, members, Enum::of(&group)));
+            capi_ffi::call(|| callback(&name, &buffer, members, code_of(&group)));
         }
         _ => {}
     }

@@ -4,8 +4,8 @@ use crate::types::*;
 use ais_client::ArmedTimers;
 use ais_client::tmr::{Expiration, Timers};
 use capi_ais::types::*;
-use capi_ais::{Enum, In, InOut, Library, Out, Source};
-use capi_ffi::guard;
+use capi_ais::{Library, Source};
+use capi_ffi::{Enum, In, InOut, Out, guard};
 use core_types::CsError;
 use std::os::fd::RawFd;
 

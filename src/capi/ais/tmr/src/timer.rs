@@ -3,9 +3,9 @@
 use crate::session::{LIBRARY, with_timers};
 use crate::types::*;
 use ais_client::tmr::{First, Schedule};
+use capi_ais::required;
 use capi_ais::types::*;
-use capi_ais::{Enum, In, Out, required};
-use capi_ffi::guard;
+use capi_ffi::{Enum, In, Out, guard};
 use core_types::CsError;
 use std::ffi::c_void;
 

@@ -1,8 +1,8 @@
 //! The types and constants of `saTmr.h`, which is generated from this file.
 #![allow(non_camel_case_types, non_snake_case, missing_docs, reason = "the specification names fields and values")]
 
-use capi_ais::Enum;
 use capi_ais::types::{SaTimeT, SaUint64T};
+use capi_ffi::Enum;
 use std::ffi::c_void;
 use zerocopy::TryFromBytes;
 
