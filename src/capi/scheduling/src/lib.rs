@@ -1,22 +1,28 @@
-//! What libcrmcommon, libpe_rules and libpe_status share: conversions of times, lists and tables, the subjects of rules, and the
+//! What libcrmcommon, libpe_rules and libpe_status share: conversions of times, the subjects of rules, and the
 //! scheduler's structures.
 //!
-//! Times belong to libcrmcommon, so a library that uses them must load it.
+//! Times and trees belong to libcrmcommon, so a library that uses them must load it.
 
-mod glib;
+mod filled;
 pub mod names;
 pub mod objects;
 pub mod objects_2;
 mod rules;
 mod time;
+mod xml;
 
-pub use glib::{find_node, insert_text, items, lasting_text, list_of, look_up, string_table, strings_in};
+pub use filled::{Filled, find_node};
 pub use rules::{Fragment, Sets, Subject, captures};
-pub use time::{Time, create_time, crm_time_free, current_time, read_time};
+pub use time::{OwnedTime, Time};
+pub use xml::OwnedXml;
 
+use capi_ffi::pacemaker::{OwnedMap, OwnedTable, c_text};
 use core_cib_model::rules::Role;
 use core_types::Release;
-use std::ffi::c_uint;
+use std::ffi::{c_char, c_uint};
+
+/// A resource's tables of parameters, by the name of the node.
+pub type ParameterCache = OwnedMap<OwnedTable>;
 
 /// The feature set of pacemaker 3.0.0.
 const FEATURE_SET_OF_3: &str = "3.20.0";
@@ -32,4 +38,11 @@ pub fn library_release(host: Release, is_3: bool) -> Release {
 pub fn role_of(number: c_uint) -> Role {
     let known = [Role::Stopped, Role::Started, Role::Unpromoted, Role::Promoted];
     known.into_iter().find(|role| *role as c_uint == number).unwrap_or_default()
+}
+
+/// Returns a copy of a text that lasts as long as the process. Equal texts share it.
+#[must_use]
+pub fn lasting_text(text: &str) -> *const c_char {
+    // SAFETY: g_intern_string(): a string, which it copies
+    unsafe { glib_sys::g_intern_string(c_text(text).as_ptr()) }
 }

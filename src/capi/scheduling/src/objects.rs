@@ -1,11 +1,14 @@
 //! The scheduler's structures in pacemaker 3.0 (crm/common/{scheduler,nodes,resources}.h). libpe_status creates and frees them,
 //! and libcrmcommon has functions that read them.
 
-use crate::Time;
+use crate::{Filled, OwnedXml};
+use capi_ffi::pacemaker::{List, OwnedList, OwnedText};
+use capi_ffi::{In, Text};
+use core_cib_model::values::DateTime;
 use core_types::Release;
-use glib_sys::{GList, gboolean};
-use std::ffi::{c_char, c_uint, c_void};
-use sys_xml::node::XmlNode;
+use core_xml::Document;
+use glib_sys::gboolean;
+use std::ffi::{c_uint, c_void};
 
 /// The bit of [`Scheduler::flags`] for a partition with quorum, also in pacemaker 2.1.
 pub const HAS_QUORUM: u64 = 1;
@@ -32,10 +35,10 @@ pub fn default_flags(release: Release) -> u64 {
 
 /// `pcmk_scheduler_t`.
 #[repr(C)]
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Scheduler {
     /// Null or the CIB, which the structure owns.
-    pub input: *mut XmlNode,
+    pub input: OwnedXml,
     /// Null or the designated controller.
     pub dc_node: *mut Node,
     /// Options and facts about the cluster.
@@ -43,14 +46,14 @@ pub struct Scheduler {
     /// An `enum pe_quorum_policy`.
     pub no_quorum_policy: c_uint,
     /// All nodes.
-    pub nodes: *mut GList,
+    pub nodes: OwnedList<*mut Node>,
     /// The function that resets the structure, once libpe_status has filled it. libcrmcommon cannot link that library.
     pub private: Option<unsafe extern "C-unwind" fn(*mut Scheduler)>,
 }
 
 /// `pcmk_node_t`.
 #[repr(C)]
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Node {
     /// Unused.
     pub assign: *mut c_void,
@@ -62,7 +65,7 @@ pub struct Node {
 
 /// `struct pcmk__node_details`.
 #[repr(C)]
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct NodeDetails {
     /// Whether the node is an active member, or its connection is established.
     pub online: gboolean,
@@ -75,58 +78,82 @@ pub struct NodeDetails {
     /// Whether its resources are left alone.
     pub maintenance: gboolean,
     /// The primitives that are active on it.
-    pub running_rsc: *mut GList,
+    pub running_rsc: OwnedList<*mut Resource>,
 }
 
 /// `pcmk__node_private_t`, in a layout of our own. It is opaque to callers.
 #[repr(C)]
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct NodeNames {
     /// The id in the CIB.
-    pub id: *mut c_char,
+    pub id: OwnedText,
     /// Null or the name.
-    pub uname: *mut c_char,
+    pub uname: OwnedText,
 }
 
 /// `pcmk_resource_t`.
 #[repr(C)]
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Resource {
     /// Data of libpe_status, which begins with a pointer to the resource's scheduler.
     pub private: *mut c_void,
     /// The id, for instances of clones with their number.
-    pub id: *mut c_char,
+    pub id: OwnedText,
     /// Properties that are set or not.
     pub flags: u64,
 }
 
-/// Returns a node's id.
-///
-/// # Safety
-/// The node's scheduler was not reset.
-#[must_use]
-pub unsafe fn id_of(node: &Node) -> *const c_char {
-    // SAFETY: the caller's contract
-    unsafe { (*node.private).id }
+impl Filled<Scheduler> {
+    /// Returns all nodes.
+    #[must_use]
+    pub fn nodes(&self) -> List<'_, Filled<Node>> {
+        // SAFETY: the header describes a list of nodes, which stays until the scheduler is reset
+        unsafe { List::from_ptr(self.get(|scheduler| scheduler.nodes.as_ptr())) }
+    }
 }
 
-/// Returns a node's name, or null.
-///
-/// # Safety
-/// The node's scheduler was not reset.
-#[must_use]
-pub unsafe fn name_of(node: &Node) -> *const c_char {
-    // SAFETY: the caller's contract
-    unsafe { (*node.private).uname }
+impl Filled<NodeDetails> {
+    /// Returns the primitives that are active on the node.
+    #[must_use]
+    pub fn active_resources(&self) -> List<'_, Filled<Resource>> {
+        // SAFETY: the header describes a list of resources, which stays until the scheduler is reset
+        unsafe { List::from_ptr(self.get(|details| details.running_rsc.as_ptr())) }
+    }
 }
 
-/// Returns the CIB and the time that a resource was read for. This generation keeps no time, so that is null.
-///
-/// # Safety
-/// The resource's scheduler was not reset.
-#[must_use]
-pub unsafe fn source_of(rsc: &Resource) -> Option<(*const XmlNode, *const Time)> {
-    // SAFETY: the caller's contract
-    let scheduler = unsafe { rsc.private.cast::<*const Scheduler>().as_ref()?.as_ref() }?;
-    Some((scheduler.input, std::ptr::null()))
+impl Filled<Node> {
+    /// Returns the part that all copies of the node share.
+    #[must_use]
+    pub fn details(&self) -> In<'_, Filled<NodeDetails>> {
+        // SAFETY: null, or details that stay until the scheduler is reset
+        unsafe { self.get(|node| node.details).cast::<Filled<NodeDetails>>().as_ref() }
+    }
+
+    fn names(&self) -> In<'_, Filled<NodeNames>> {
+        // SAFETY: null, or names that libpe_status keeps until the scheduler is reset
+        unsafe { self.get(|node| node.private).cast::<Filled<NodeNames>>().as_ref() }
+    }
+
+    /// Returns the id.
+    #[must_use]
+    pub fn id(&self) -> Text<'_> {
+        self.names().map_or_default(|names| names.text(|names| &names.id))
+    }
+
+    /// Returns the name, or null.
+    #[must_use]
+    pub fn name(&self) -> Text<'_> {
+        self.names().map_or_default(|names| names.text(|names| &names.uname))
+    }
+}
+
+impl Filled<Resource> {
+    /// Returns a copy of the CIB that the resource was read from, and no time, because this generation keeps none.
+    #[must_use]
+    pub fn source(&self) -> Option<(Document, Option<DateTime>)> {
+        let private = self.get(|rsc| rsc.private).cast::<*const Scheduler>();
+        // SAFETY: null, or the data of libpe_status, which begins with a pointer to the living scheduler
+        let scheduler = unsafe { private.as_ref()?.as_ref() }?;
+        Some((scheduler.input.read()?, None))
+    }
 }

@@ -1,20 +1,18 @@
 //! Converts what C callers pass to evaluate a rule: its element, and what it is evaluated for.
 
-use crate::glib::edit;
-use crate::time::{Time, lower_time};
-use capi_ffi::c_str;
+use crate::Time;
+use capi_ffi::{In, Text, pacemaker::Table};
 use core_cib_model::{
     rules::{Agent, Context, Location, Role},
     values::DateTime,
 };
 use core_types::text::from_bytes;
 use core_xml::{Document, Element};
-use glib_sys::GHashTable;
 use libc::regmatch_t;
 use std::cell::Cell;
 use std::collections::BTreeMap;
-use std::ffi::{c_char, c_int};
-use sys_xml::node::{self, XmlNode};
+use std::ffi::c_int;
+use sys_xml::{live::Node, node};
 
 /// Number of captures that a rule can refer to: `%0` to `%9`.
 const CAPTURES_MAX: usize = 10;
@@ -31,52 +29,38 @@ pub struct Fragment {
 impl Fragment {
     /// Copies an element. Only if it contains an `id-ref`, the whole tree is copied, too: that of `top`, or else its own. Returns
     /// `None` for null and for other nodes.
-    ///
-    /// # Safety
-    /// Both are null or nodes of trees that do not change meanwhile.
     #[must_use]
-    pub unsafe fn read(element: *const XmlNode, top: *const XmlNode) -> Option<Fragment> {
-        // SAFETY: the caller's contract, passed on
-        let own = unsafe { node::read(element) }?;
+    pub fn read(element: Option<Node>, top: Option<Node>) -> Option<Fragment> {
+        let element = element?;
+        let own = element.read()?;
         if own.attributes_within(own.root()).all(|attribute| attribute.name() != "id-ref") {
             return Some(Fragment { element: own.root(), document: own });
         }
-        // SAFETY: the caller's contract, passed on
-        let mut whole = unsafe { node::read_with_nodes(root_of(if top.is_null() { element } else { top })) }?;
-        let found = whole.nodes.iter().find(|(_, node)| node.cast_const() == element).map(|(id, _)| *id);
+
+        let top = top.unwrap_or(element);
+        let outermost = top.ancestors().skip(1).take_while(|above| above.is_element()).last().unwrap_or(top);
+        // SAFETY: a `Node` belongs to a living tree, which no other thread changes
+        let mut whole = unsafe { node::read_with_nodes(outermost.as_ptr()) }?;
+
+        let found = whole.nodes.iter().find(|(_, node)| **node == element.as_ptr()).map(|(id, _)| *id);
         let root = whole.document.root();
         let element = found.unwrap_or_else(|| whole.document.insert_copy(root, None, &own, own.root()));
         Some(Fragment { document: whole.document, element })
     }
 }
 
-/// Returns the outermost element that contains a node.
-///
-/// # Safety
-/// `inner` is a node of a living tree.
-unsafe fn root_of(mut inner: *const XmlNode) -> *const XmlNode {
-    // SAFETY: null or nodes of the same tree; only elements have names
-    unsafe {
-        while !node::name((*inner).parent).is_empty() {
-            inner = (*inner).parent;
-        }
-    }
-    inner
-}
-
 /// Returns the parts of a text that regexec(3) has captured, always for `%0` to `%9`. Returns none if the text is null.
 ///
 /// # Safety
-/// `text` is null or a string. `matches` is null or has `count` elements.
+/// `matches` is null or has `count` elements.
 #[must_use]
-pub unsafe fn captures(text: *const c_char, matches: *const regmatch_t, count: c_int) -> Vec<Option<String>> {
-    // SAFETY: the caller's contract, passed on
-    let Ok(text) = (unsafe { c_str(text) }) else { return Vec::new() };
+pub unsafe fn captures(text: Text, matches: *const regmatch_t, count: c_int) -> Vec<Option<String>> {
+    let Some(text) = text.get() else { return Vec::new() };
     let count = if matches.is_null() { 0 } else { usize::try_from(count).unwrap_or(0) };
     let capture = |index: usize| {
-        // SAFETY: one of `count` elements
+        // SAFETY: `matches` has `count` elements, and the index is lower
         let range = (index < count).then(|| unsafe { *matches.add(index) })?;
-        let part = text.get(usize::try_from(range.rm_so).ok()?..usize::try_from(range.rm_eo).ok()?)?;
+        let part = text.to_bytes().get(usize::try_from(range.rm_so).ok()?..usize::try_from(range.rm_eo).ok()?)?;
         Some(from_bytes(part).into_owned())
     };
     (0..CAPTURES_MAX).map(capture).collect()
@@ -109,10 +93,7 @@ pub struct Subject {
 
 impl Subject {
     /// Calls a function with the context. Lowers `next_change` to the time at which the rules that it evaluates may change.
-    ///
-    /// # Safety
-    /// `next_change` is null or a time.
-    pub unsafe fn evaluate<T>(&self, next_change: *mut Time, rules: impl FnOnce(&Context<'_>) -> T) -> T {
+    pub fn evaluate<T>(&self, next_change: In<Time>, rules: impl FnOnce(&Context<'_>) -> T) -> T {
         let now = self.now.unwrap_or(DateTime::EPOCH);
         let captures: Vec<Option<&str>> = self.captures.iter().map(Option::as_deref).collect();
         let location = Location { parameters: &self.parameters, meta: &self.meta, captures: &captures };
@@ -132,9 +113,9 @@ impl Subject {
             location: (self.is_location || self.is_strict).then_some(location),
             next_change: Some(&change),
         });
-        if let Some(time) = change.get() {
-            // SAFETY: the caller's contract, passed on
-            unsafe { lower_time(next_change, time) };
+
+        if let (Some(next_change), Some(time)) = (next_change, change.get()) {
+            next_change.lower(time);
         }
         result
     }
@@ -155,10 +136,7 @@ pub struct Sets {
 
 impl Sets {
     /// Adds the values of the sets that are in effect to a table. Lowers `next_change` as [`Subject::evaluate`] does.
-    ///
-    /// # Safety
-    /// `table` is null, or a table of strings that frees them with free(3). `next_change` is null or a time.
-    pub unsafe fn merge_into(&self, table: *mut GHashTable, subject: &Subject, next_change: *mut Time) {
+    pub fn merge_into(&self, table: Table, subject: &Subject, next_change: In<Time>) {
         if table.is_null() {
             return;
         }
@@ -168,11 +146,19 @@ impl Sets {
             .elements(*element)
             .filter(|set| self.name.is_none() || document.name(*set) == self.name.as_deref());
         let first = self.first.as_deref().unwrap_or_default();
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            subject.evaluate(next_change, |context| {
-                edit(table, |values| context.merge_unsorted_sets(document, sets, first, self.overwrites, values));
-            });
+
+        let before = table.texts();
+        let mut after = before.clone();
+        subject.evaluate(next_change, |context| {
+            context.merge_unsorted_sets(document, sets, first, self.overwrites, &mut after);
+        });
+
+        // Callers may hold the addresses of entries that have not changed.
+        for name in before.keys().filter(|name| !after.contains_key(*name)) {
+            table.remove(name);
+        }
+        for (name, value) in after.iter().filter(|(name, value)| before.get(*name) != Some(value)) {
+            table.replace(name, value);
         }
     }
 }

@@ -153,24 +153,11 @@ impl<'a> TextList<'a> {
 
         successors(follow(self.0), move |link| follow(link.next)).map(move |link| read(link.data))
     }
-}
 
-/// A `GList *` that its holder frees, with the elements, which are strings from malloc(3).
-#[repr(transparent)]
-#[derive(Debug)]
-pub struct OwnedTextList(*mut GList);
-
-impl OwnedTextList {
-    /// Returns the elements that are not null.
-    pub fn items(&self) -> impl Iterator<Item = &CStr> {
-        TextList(self.0, PhantomData).items().filter_map(Text::get)
-    }
-}
-
-impl Drop for OwnedTextList {
-    fn drop(&mut self) {
-        // SAFETY: g_list_free_full(): a list of strings from malloc(3), and this is its only owner
-        unsafe { glib_sys::g_list_free_full(self.0, Some(libc::free)) };
+    /// Returns copies of the strings that are not null.
+    #[must_use]
+    pub fn texts(self) -> Vec<String> {
+        self.items().filter_map(Text::owned).collect()
     }
 }
 

@@ -5,6 +5,7 @@
 //! the reference's libraries use, too.
 
 mod action;
+mod collections;
 mod containers;
 mod convert;
 mod counted;
@@ -22,13 +23,14 @@ mod watch;
 pub use crate::{c_callback, call, guarded, is_unwinding, log, optional_function};
 pub use action::{ActionCallback, ActionResult, CText, Observer, OwnedAction, ResultRecipient, ServiceAction};
 pub use capi_entry::entry;
+pub use collections::{OwnedList, OwnedMap, Pointer};
 pub use containers::{List, SinglyLinked, Table};
 pub use convert::{c_string, c_text, formatted, malloc_bytes, malloc_formatted, malloc_text, parse, text};
 pub use core_ipc::{Flags as IpcFlags, HEADER_SIZE};
 pub use core_messages::results;
 pub use counted::Counted;
 pub use ipc::{Ipc, dispatch_events};
-pub use lists::{Chain, KeyValue, Link, OwnedTextList, TextArray, TextList, elements, to_glist};
+pub use lists::{Chain, KeyValue, Link, TextArray, TextList, elements, to_glist};
 pub use log::{Logger, log_level, log_line, log_line_of, log_remote};
 pub use mainloop::{Priority, Source};
 pub use optional::find_symbol;

@@ -3,7 +3,7 @@
 //! Each type has the ABI of the pointer that it stands for. As an argument or a field, it says that the function or the structure
 //! owns the memory. An entry point's result must be plain data, so it ends with `into_raw`.
 
-use super::{Table, c_text, malloc_bytes, malloc_text, table};
+use super::{Table, malloc_bytes, malloc_text, table};
 use crate::Text;
 use glib_sys::GHashTable;
 use std::borrow::Cow;
@@ -44,6 +44,12 @@ pub unsafe fn free(text: *mut c_char) {
 pub struct OwnedText(*mut c_char);
 
 impl OwnedText {
+    /// Copies a text up to the first NUL.
+    #[must_use]
+    pub fn new(text: &str) -> OwnedText {
+        OwnedText(malloc_text(text))
+    }
+
     /// Copies bytes up to the first NUL.
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> OwnedText {
@@ -96,7 +102,7 @@ impl From<&CStr> for OwnedText {
 
 impl From<&str> for OwnedText {
     fn from(text: &str) -> OwnedText {
-        OwnedText(malloc_text(text))
+        OwnedText::new(text)
     }
 }
 
@@ -190,7 +196,7 @@ impl OwnedTable {
     pub fn with_pairs<K: AsRef<str>, V: AsRef<str>>(pairs: impl IntoIterator<Item = (K, V)>) -> OwnedTable {
         let new = OwnedTable(table());
         for (key, value) in pairs {
-            new.as_table().insert(&c_text(key.as_ref()), c_text(value.as_ref()).as_c_str().into());
+            new.as_table().replace(key.as_ref(), value.as_ref());
         }
         new
     }

@@ -1,7 +1,7 @@
 //! Declarations for the parts of pacemaker's other libraries that this library uses.
 
 use capi_ffi::Text;
-use capi_ffi::pacemaker::{ActionCallback, Chain, KeyValue, OwnedAction, OwnedTable, OwnedText, OwnedTextList};
+use capi_ffi::pacemaker::{ActionCallback, Chain, KeyValue, OwnedAction, OwnedList, OwnedTable, OwnedText};
 use glib_sys::gboolean;
 use std::ffi::{c_int, c_uint, c_void};
 use std::ptr::NonNull;
@@ -14,9 +14,9 @@ unsafe extern "C-unwind" {
     // libcrmcommon
     pub(crate) safe fn crm_default_remote_port() -> c_int;
     // libcrmservice
-    pub(crate) safe fn resources_list_standards() -> OwnedTextList;
-    pub(crate) safe fn resources_list_providers(standard: Text) -> OwnedTextList;
-    pub(crate) safe fn resources_list_agents(standard: Text, provider: Text) -> OwnedTextList;
+    pub(crate) safe fn resources_list_standards() -> OwnedList<OwnedText>;
+    pub(crate) safe fn resources_list_providers(standard: Text) -> OwnedList<OwnedText>;
+    pub(crate) safe fn resources_list_agents(standard: Text, provider: Text) -> OwnedList<OwnedText>;
     /// Only the internal function of 2.1 returns an action that cannot run, with the reason. The public one returns null.
     #[cfg_attr(not(pacemaker_3), link_name = "services__create_resource_action")]
     pub(crate) safe fn resources_action_create(

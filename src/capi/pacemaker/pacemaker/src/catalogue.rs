@@ -1,15 +1,12 @@
 //! Lists that need no cluster: result codes, options and agents.
-//!
-//! # Safety
-//! Each pointer is null or as `pacemaker.h` describes it.
 
 use crate::report::{INVALID, Outcome, Place, Report};
-use capi_ffi::{entry, pacemaker::text};
+use capi_ffi::{Text, entry};
 use core_admin::report::write_code;
 use core_messages::results::{Family, RC_ERROR, RC_UNDETERMINED};
-use pacemaker_admin::{agent_list::AgentList, options::Owner};
-use std::ffi::{c_char, c_int, c_uint};
-use sys_xml::node::XmlNode;
+use pacemaker_admin::agent_list::AgentList;
+use pacemaker_admin::options::Owner;
+use std::ffi::{c_int, c_uint};
 
 /// The bits of `enum pcmk_rc_disp_flags` that affect XML.
 const SHOW_NAME: u32 = 1 << 1;
@@ -37,15 +34,7 @@ fn list_names(report: &mut Report, list: AgentList<'_>) -> Outcome {
 /// Explains a result code.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_show_result_code(
-    xml: *mut *mut XmlNode,
-    code: c_int,
-    kind: c_uint,
-    flags: u32,
-) -> c_int {
-    // SAFETY: the module's contract
-    let place = unsafe { Place::clear(xml) };
-
+unsafe extern "C-unwind" fn pcmk_show_result_code(place: Place, code: c_int, kind: c_uint, flags: u32) -> c_int {
     place.fill(|report| {
         let Some(family) = Family::of(kind) else {
             return Err(report.fail(RC_UNDETERMINED, format_args!("Error looking up result code {code}")));
@@ -58,10 +47,7 @@ unsafe extern "C-unwind" fn pcmk_show_result_code(
 /// Explains all result codes of a kind.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_list_result_codes(xml: *mut *mut XmlNode, kind: c_uint, flags: u32) -> c_int {
-    // SAFETY: the module's contract
-    let place = unsafe { Place::clear(xml) };
-
+unsafe extern "C-unwind" fn pcmk_list_result_codes(place: Place, kind: c_uint, flags: u32) -> c_int {
     place.fill(|report| {
         let Some(family) = Family::of(kind) else {
             // the stray x is upstream's
@@ -76,62 +62,48 @@ unsafe extern "C-unwind" fn pcmk_list_result_codes(xml: *mut *mut XmlNode, kind:
 /// Describes the cluster's options.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_list_cluster_options(xml: *mut *mut XmlNode, _all: bool) -> c_int {
-    // SAFETY: the module's contract
-    let place = unsafe { Place::clear(xml) };
+unsafe extern "C-unwind" fn pcmk_list_cluster_options(place: Place, _all: bool) -> c_int {
     list_options(place, Owner::Cluster)
 }
 
 /// Describes the parameters that all fence devices have.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_list_fencing_params(xml: *mut *mut XmlNode, _all: bool) -> c_int {
-    // SAFETY: the module's contract
-    let place = unsafe { Place::clear(xml) };
+unsafe extern "C-unwind" fn pcmk_list_fencing_params(place: Place, _all: bool) -> c_int {
     list_options(place, Owner::FenceDevice)
 }
 
 /// Describes the meta-attributes of primitives.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_list_primitive_meta(xml: *mut *mut XmlNode, _all: bool) -> c_int {
-    // SAFETY: the module's contract
-    let place = unsafe { Place::clear(xml) };
+unsafe extern "C-unwind" fn pcmk_list_primitive_meta(place: Place, _all: bool) -> c_int {
     list_options(place, Owner::Primitive)
 }
 
 /// Lists the standards of agents.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_list_standards(xml: *mut *mut XmlNode) -> c_int {
-    // SAFETY: the module's contract
-    let place = unsafe { Place::clear(xml) };
+unsafe extern "C-unwind" fn pcmk_list_standards(place: Place) -> c_int {
     place.fill(|report| list_names(report, AgentList::Standards))
 }
 
 /// Lists the OCF providers: all, or those with an agent.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_list_providers(xml: *mut *mut XmlNode, name: *const c_char) -> c_int {
-    // SAFETY: the module's contract
-    let (name, place) = unsafe { (text(name), Place::clear(xml)) };
-    place.fill(|report| list_names(report, AgentList::Providers(name.as_deref())))
+unsafe extern "C-unwind" fn pcmk_list_providers(place: Place, name: Text) -> c_int {
+    place.fill(|report| list_names(report, AgentList::Providers(name.decoded().as_deref())))
 }
 
 /// Lists the OCF providers with an agent.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_list_alternatives(xml: *mut *mut XmlNode, name: *const c_char) -> c_int {
-    // SAFETY: the module's contract
-    let (name, place) = unsafe { (text(name), Place::clear(xml)) };
-    place.fill(|report| list_names(report, AgentList::Alternatives(&name.ok_or(INVALID)?)))
+unsafe extern "C-unwind" fn pcmk_list_alternatives(place: Place, name: Text) -> c_int {
+    place.fill(|report| list_names(report, AgentList::Alternatives(&name.decoded().ok_or(INVALID)?)))
 }
 
 /// Lists the agents of a standard or a provider.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_list_agents(xml: *mut *mut XmlNode, name: *const c_char) -> c_int {
-    // SAFETY: the module's contract
-    let (name, place) = unsafe { (text(name), Place::clear(xml)) };
-    place.fill(|report| list_names(report, AgentList::agents_of(&name.ok_or(INVALID)?)))
+unsafe extern "C-unwind" fn pcmk_list_agents(place: Place, name: Text) -> c_int {
+    place.fill(|report| list_names(report, AgentList::agents_of(&name.decoded().ok_or(INVALID)?)))
 }

@@ -1,36 +1,21 @@
 //! The state of the cluster, its nodes and its daemons.
-//!
-//! # Safety
-//! Each pointer is null or as `pacemaker.h` describes it.
 
 use crate::report::{Failure, Outcome, Place, Report, client_name, log};
-use capi_ffi::{
-    entry,
-    pacemaker::{malloc_text, text},
-    set,
-};
-use core_admin::{
-    monitor::{Choice, Sections},
-    nodes::{find_configured, write_configured, write_controller, write_dc, write_info},
-};
-use core_messages::{
-    nodes::Pong,
-    results::{RC_ERROR, RC_NO_DC, RC_NODE_UNKNOWN},
-};
+use capi_ffi::pacemaker::malloc_text;
+use capi_ffi::{InOut, Out, Text, entry, write_optional, write_with};
+use core_admin::monitor::{Choice, Sections};
+use core_admin::nodes::{find_configured, write_configured, write_controller, write_dc, write_info};
+use core_messages::nodes::Pong;
+use core_messages::results::{RC_ERROR, RC_NO_DC, RC_NODE_UNKNOWN};
 use core_status::Details;
 use core_types::{Change, Release};
-use pacemaker_admin::{
-    cib::{NO_CIB, selected_file},
-    nodes::{self, Asked, DEFAULT_TIMEOUT},
-    status::{OPTIONAL_DAEMON_TIMEOUT, Source, Unavailable},
-};
+use pacemaker_admin::cib::{NO_CIB, selected_file};
+use pacemaker_admin::nodes::{self, Asked, DEFAULT_TIMEOUT};
+use pacemaker_admin::status::{OPTIONAL_DAEMON_TIMEOUT, Source, Unavailable};
 use pacemaker_client::RequestError;
-use std::{
-    ffi::{c_char, c_int, c_uint},
-    ptr::null_mut,
-    time::Duration,
-};
-use sys_xml::node::XmlNode;
+use std::ffi::{c_char, c_int, c_uint};
+use std::ptr::null_mut;
+use std::time::Duration;
 
 /// Adds the reason why a daemon has not answered, and returns the failure.
 fn explain(report: &mut Report, daemon: Asked<'_>, error: RequestError, timeout: Duration) -> Failure {
@@ -82,22 +67,17 @@ fn show_status(report: &mut Report) -> Outcome {
 /// Reports all that `crm_mon` can show.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_status(xml: *mut *mut XmlNode) -> c_int {
-    // SAFETY: the module's contract
-    let place = unsafe { Place::clear(xml) };
+unsafe extern "C-unwind" fn pcmk_status(place: Place) -> c_int {
     place.fill(show_status)
 }
 
 /// Lists the configured nodes of some kinds.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_list_nodes(xml: *mut *mut XmlNode, kinds: *const c_char) -> c_int {
-    // SAFETY: the module's contract
-    let (kinds, place) = unsafe { (text(kinds), Place::clear(xml)) };
-
+unsafe extern "C-unwind" fn pcmk_list_nodes(place: Place, kinds: Text) -> c_int {
     place.fill(|report| {
         let cib = report.read_cib()?;
-        let nodes = find_configured(&cib, &kinds.unwrap_or_default(), report.release)
+        let nodes = find_configured(&cib, &kinds.decoded().unwrap_or_default(), report.release)
             .map_err(|error| report.fail(RC_ERROR, error))?;
         write_configured(&nodes, &mut report.markup);
         Ok(())
@@ -107,13 +87,8 @@ unsafe extern "C-unwind" fn pcmk_list_nodes(xml: *mut *mut XmlNode, kinds: *cons
 /// Reports the state of a node's controller, by default of the DC's.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_controller_status(
-    xml: *mut *mut XmlNode,
-    node: *const c_char,
-    timeout: c_uint,
-) -> c_int {
-    // SAFETY: the module's contract
-    let (node, place) = unsafe { (text(node), Place::clear(xml)) };
+unsafe extern "C-unwind" fn pcmk_controller_status(place: Place, node: Text, timeout: c_uint) -> c_int {
+    let node = node.decoded();
 
     place.fill(|report| {
         let pong = ping(report, node.as_deref(), timeout)?;
@@ -125,10 +100,7 @@ unsafe extern "C-unwind" fn pcmk_controller_status(
 /// Reports which node is the DC.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_designated_controller(xml: *mut *mut XmlNode, timeout: c_uint) -> c_int {
-    // SAFETY: the module's contract
-    let place = unsafe { Place::clear(xml) };
-
+unsafe extern "C-unwind" fn pcmk_designated_controller(place: Place, timeout: c_uint) -> c_int {
     place.fill(|report| {
         let pong = ping(report, None, timeout)?;
         write_dc(&pong, &mut report.markup);
@@ -143,16 +115,9 @@ unsafe extern "C-unwind" fn pcmk_designated_controller(xml: *mut *mut XmlNode, t
 /// Reports the state of the local pacemakerd.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_pacemakerd_status(
-    xml: *mut *mut XmlNode,
-    client: *const c_char,
-    timeout: c_uint,
-) -> c_int {
-    // SAFETY: the module's contract
-    let (client, place) = unsafe { (text(client), Place::clear(xml)) };
-
+unsafe extern "C-unwind" fn pcmk_pacemakerd_status(place: Place, client: Text, timeout: c_uint) -> c_int {
     place.fill(|report| {
-        let client = client.unwrap_or_else(client_name);
+        let client = client.owned().unwrap_or_else(client_name);
         let health =
             ask(report, Asked::Launcher, timeout, |timeout, release| nodes::health(&client, timeout, release))?;
         nodes::write_health(&health, &mut report.markup);
@@ -164,19 +129,17 @@ unsafe extern "C-unwind" fn pcmk_pacemakerd_status(
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_query_node_info(
-    xml: *mut *mut XmlNode,
-    id: *mut u32,
-    name: *mut *mut c_char,
-    uuid: *mut *mut c_char,
-    state: *mut *mut c_char,
-    has_quorum: *mut bool,
-    is_remote: *mut bool,
+    place: Place,
+    id: InOut<u32>,
+    name: Out<*mut c_char>,
+    uuid: Out<*mut c_char>,
+    state: Out<*mut c_char>,
+    has_quorum: Out<bool>,
+    is_remote: Out<bool>,
     is_shown: bool,
     timeout: c_uint,
 ) -> c_int {
-    // SAFETY: the module's contract
-    let (wanted, place) = unsafe { (id.as_ref().copied(), Place::clear(xml)) };
-
+    let wanted = id.as_deref().copied();
     let mut strings = [None, None, None];
     let code = place.fill(|report| {
         let describe = |timeout, release| nodes::describe(wanted.filter(|id| *id != 0), timeout, release);
@@ -186,19 +149,17 @@ unsafe extern "C-unwind" fn pcmk_query_node_info(
             write_info(&node, &mut report.markup);
         }
 
-        // SAFETY: null, or places for the results
-        unsafe {
-            set(id, node.id);
-            set(has_quorum, node.has_quorum);
-            set(is_remote, node.is_remote);
+        if let Some(id) = id {
+            *id = node.id;
         }
+        write_optional(has_quorum, node.has_quorum);
+        write_optional(is_remote, node.is_remote);
         strings = [Some(node.name), node.uuid, node.state];
         Ok(())
     });
 
-    for (place, string) in [name, uuid, state].into_iter().zip(strings).filter(|(place, _)| !place.is_null()) {
-        // SAFETY: a place for a string that the caller frees
-        unsafe { set(place, string.as_deref().map_or(null_mut(), malloc_text)) };
+    for (place, string) in [name, uuid, state].into_iter().zip(strings) {
+        write_with(place, || string.as_deref().map_or(null_mut(), malloc_text));
     }
     code
 }

@@ -1,28 +1,24 @@
 //! Checks of rules and of whole CIBs, and single resources.
-//!
-//! # Safety
-//! Each pointer is null or as `pacemaker.h` describes it.
 
 use crate::report::{Failure, INVALID, Outcome, Place, Report, log};
-use capi_ffi::{entry, pacemaker::text};
+use capi_ffi::pacemaker::{Table, TextArray};
+use capi_ffi::{In, Text, entry};
 #[cfg(pacemaker_3)]
-use capi_scheduling::objects::{Node, Resource, name_of, source_of};
+use capi_scheduling::objects::{Node, Resource};
 #[cfg(not(pacemaker_3))]
-use capi_scheduling::objects_2::{Node, Resource, name_of, source_of};
-use capi_scheduling::{Time, read_time, strings_in};
-use core_admin::{digests::Digests, rule::Verdict};
+use capi_scheduling::objects_2::{Node, Resource};
+use capi_scheduling::{Filled, Time};
+use core_admin::digests::Digests;
+use core_admin::rule::Verdict;
 use core_cib_model::values::DateTime;
 use core_messages::results::{RC_ERROR, RC_SCHEMA_VALIDATION, RC_UNPACK_ERROR};
 use core_status::{Input, Status};
 use core_types::Change;
 use core_xml::{Document, is_name};
-use glib_sys::GHashTable;
-use pacemaker_admin::{
-    input::{Origin, Xml},
-    verify::problems_in,
-};
-use std::ffi::{c_char, c_int};
-use sys_xml::node::{self, XmlNode};
+use pacemaker_admin::input::{Origin, Xml};
+use pacemaker_admin::verify::problems_in;
+use std::ffi::c_int;
+use sys_xml::live;
 
 fn check_rules(report: &mut Report, cib: Option<Document>, now: &DateTime, ids: &[String]) -> Outcome {
     let cib = match cib.map_or_else(|| report.read_cib(), Ok) {
@@ -89,21 +85,10 @@ struct Instance {
 
 impl Instance {
     /// Copies what libpe_status has. Its own status is a Rust value, which cannot pass between libraries.
-    ///
-    /// # Safety
-    /// Both are null, or belong to a scheduler that was not reset since.
-    unsafe fn read(rsc: *const Resource, node: *const Node) -> Option<Instance> {
-        // SAFETY: the caller's contract
-        unsafe {
-            let rsc = rsc.as_ref()?;
-            let (cib, now) = source_of(rsc)?;
-            Some(Instance {
-                node: text(name_of(node.as_ref()?))?,
-                resource: text(rsc.id)?,
-                cib: node::read(cib)?,
-                now: read_time(now).unwrap_or_else(sys_cib::now),
-            })
-        }
+    fn read(rsc: &Filled<Resource>, node: &Filled<Node>) -> Option<Instance> {
+        let (cib, now) = rsc.source()?;
+        let resource = rsc.text(|fields| &fields.id).owned()?;
+        Some(Instance { cib, now: now.unwrap_or_else(sys_cib::now), resource, node: node.name().owned()? })
     }
 }
 
@@ -111,24 +96,18 @@ impl Instance {
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_check_rules(
-    xml: *mut *mut XmlNode,
-    cib: *mut XmlNode,
-    date: *const Time,
-    ids: *const *const c_char,
+    place: Place,
+    cib: Option<live::Node>,
+    date: In<Time>,
+    ids: TextArray,
 ) -> c_int {
-    // SAFETY: the module's contract
-    let (input, date, place) = unsafe { (node::read(cib), read_time(date), Place::clear(xml)) };
+    let Some(ids) = ids.items() else { return place.fill(|_| Ok(())) };
+    let ids: Vec<String> = ids.filter_map(|id| Text::from(id).owned()).collect();
 
-    if ids.is_null() {
-        return place.fill(|_| Ok(()));
-    }
-
-    // SAFETY: strings up to the first null
-    let ids: Vec<String> = (0..usize::MAX).map_while(|index| unsafe { text(*ids.add(index)) }).collect();
     place.fill(|report| {
         // unreadable input must not be taken for a request to check the cluster's CIB
-        let input = if cib.is_null() { None } else { Some(input.ok_or(INVALID)?) };
-        let now = date.unwrap_or_else(sys_cib::now).for_release(report.release);
+        let input = cib.map(|cib| cib.read().ok_or(INVALID)).transpose()?;
+        let now = date.and_then(Time::read).unwrap_or_else(sys_cib::now).for_release(report.release);
         check_rules(report, input, &now, &ids)
     })
 }
@@ -136,27 +115,18 @@ unsafe extern "C-unwind" fn pcmk_check_rules(
 /// Checks a CIB against its schema, and with the scheduler.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_verify(xml: *mut *mut XmlNode, source: *const c_char) -> c_int {
-    // SAFETY: the module's contract
-    let (source, place) = unsafe { (text(source), Place::clear(xml)) };
-    place.fill(|report| verify(report, source.as_deref()))
+unsafe extern "C-unwind" fn pcmk_verify(place: Place, source: Text) -> c_int {
+    place.fill(|report| verify(report, source.decoded().as_deref()))
 }
 
 /// Removes a resource from the CIB.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_resource_delete(
-    xml: *mut *mut XmlNode,
-    id: *const c_char,
-    kind: *const c_char,
-) -> c_int {
-    // SAFETY: the module's contract
-    let (id, kind, place) = unsafe { (text(id), text(kind), Place::clear(xml)) };
-
+unsafe extern "C-unwind" fn pcmk_resource_delete(place: Place, id: Text, kind: Text) -> c_int {
     place.fill(|report| {
         report.with_cib(|_, cib| {
-            let kind = kind.filter(|kind| is_name(kind)).ok_or(INVALID)?;
-            Ok(cib.delete_resource(&kind, &id.ok_or(INVALID)?)?)
+            let kind = kind.decoded().filter(|kind| is_name(kind)).ok_or(INVALID)?;
+            Ok(cib.delete_resource(&kind, &id.decoded().ok_or(INVALID)?)?)
         })
     })
 }
@@ -165,13 +135,13 @@ unsafe extern "C-unwind" fn pcmk_resource_delete(
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_resource_digests(
-    xml: *mut *mut XmlNode,
-    rsc: *mut Resource,
-    node: *const Node,
-    overrides: *mut GHashTable,
+    place: Place,
+    rsc: In<Filled<Resource>>,
+    node: In<Filled<Node>>,
+    overrides: Table,
 ) -> c_int {
-    // SAFETY: the module's contract
-    let (instance, overrides, place) = unsafe { (Instance::read(rsc, node), strings_in(overrides), Place::clear(xml)) };
+    let instance = rsc.zip(node).and_then(|(rsc, node)| Instance::read(rsc, node));
+    let overrides = overrides.texts();
 
     place.fill(|report| {
         let Instance { cib, now, resource, node } = instance.ok_or(INVALID)?;

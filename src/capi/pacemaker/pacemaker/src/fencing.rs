@@ -1,30 +1,15 @@
 //! Fencing, its devices, levels and history. Callers give timeouts in milliseconds.
-//!
-//! # Safety
-//! Each pointer is null or as `pacemaker.h` describes it.
 
-use crate::report::{Failure, INVALID, Outcome, Place, Report, client_name, texts_in};
-use capi_ffi::{
-    entry,
-    pacemaker::{malloc_text, text},
-    set,
-};
-use capi_scheduling::strings_in;
-use core_messages::{
-    fencer::{Options, Request, errno},
-    results::{Code, RC_ERROR, RC_NO_OUTPUT},
-};
-use glib_sys::{GHashTable, GList};
-use pacemaker_admin::{
-    agents::fence_metadata,
-    fencing::{self, CONNECT_TIMEOUT, Names, Validation},
-};
+use crate::report::{Failure, INVALID, Outcome, Place, Report, client_name};
+use capi_ffi::pacemaker::{Table, TextList, malloc_text};
+use capi_ffi::{Out, Text, entry, write_with};
+use core_messages::fencer::{Options, Request, errno};
+use core_messages::results::{Code, RC_ERROR, RC_NO_OUTPUT};
+use pacemaker_admin::agents::fence_metadata;
+use pacemaker_admin::fencing::{self, CONNECT_TIMEOUT, Names, Validation};
 use pacemaker_client::fencer::{Client, Order};
-use std::{
-    ffi::{c_char, c_int, c_uint},
-    ptr::null_mut,
-};
-use sys_xml::node::XmlNode;
+use std::ffi::{c_char, c_int, c_uint};
+use std::ptr::null_mut;
 
 /// Rounds milliseconds to seconds. Only 0 becomes 0, because that selects a default.
 fn seconds(millis: c_uint) -> i32 {
@@ -36,7 +21,10 @@ fn seconds(millis: c_uint) -> i32 {
 fn with_fencer_as(name: &str, place: Place<'_>, command: impl FnOnce(&mut Report, Client) -> Outcome) -> c_int {
     match fencing::connect(name, CONNECT_TIMEOUT) {
         Ok(fencer) => place.fill(|report| command(report, fencer)),
-        Err(error) => Failure::from(error).0,
+        Err(error) => {
+            place.clear();
+            Failure::from(error).0
+        }
     }
 }
 
@@ -59,21 +47,18 @@ fn change_level(place: Place<'_>, request: Option<Request>) -> c_int {
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_request_fencing(
-    xml: *mut *mut XmlNode,
-    target: *const c_char,
-    action: *const c_char,
-    client: *const c_char,
+    place: Place,
+    target: Text,
+    action: Text,
+    client: Text,
     timeout: c_uint,
     tolerance: c_uint,
     delay: c_int,
-    reason: *mut *mut c_char,
+    reason: Out<*mut c_char>,
 ) -> c_int {
-    // SAFETY: the module's contract
-    let (target, action, client, place) = unsafe { (text(target), text(action), text(client), Place::clear(xml)) };
-
     let mut explanation = None;
-    let code = with_fencer_as(&client.unwrap_or_else(client_name), place, |_, fencer| {
-        let (target, action) = target.zip(action).ok_or(INVALID)?;
+    let code = with_fencer_as(&client.owned().unwrap_or_else(client_name), place, |_, fencer| {
+        let (target, action) = target.decoded().zip(action.decoded()).ok_or(INVALID)?;
         let order = Order {
             timeout_seconds: seconds(timeout),
             tolerance_seconds: seconds(tolerance),
@@ -86,10 +71,7 @@ unsafe extern "C-unwind" fn pcmk_request_fencing(
         if outcome.is_success() { Ok(()) } else { Err(Code::new(errno::of(&outcome)).into()) }
     });
 
-    if !reason.is_null() {
-        // SAFETY: a place for a string that the caller frees
-        unsafe { set(reason, explanation.as_deref().map_or(null_mut(), malloc_text)) };
-    }
+    write_with(reason, || explanation.as_deref().map_or(null_mut(), malloc_text));
     code
 }
 
@@ -97,16 +79,15 @@ unsafe extern "C-unwind" fn pcmk_request_fencing(
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_fence_history(
-    xml: *mut *mut XmlNode,
-    target: *const c_char,
+    place: Place,
+    target: Text,
     _timeout: c_uint,
     _is_quiet: bool,
     verbosity: c_int,
     is_broadcast: bool,
     is_cleanup: bool,
 ) -> c_int {
-    // SAFETY: the module's contract
-    let (target, place) = unsafe { (text(target), Place::clear(xml)) };
+    let target = target.decoded();
 
     with_fencer(place, |report, mut fencer| {
         let mut options = Options::empty();
@@ -125,12 +106,9 @@ unsafe extern "C-unwind" fn pcmk_fence_history(
 /// Reports when a node was last fenced.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_fence_last(xml: *mut *mut XmlNode, target: *const c_char, is_id: bool) -> c_int {
-    // SAFETY: the module's contract
-    let (target, place) = unsafe { (text(target), Place::clear(xml)) };
-
+unsafe extern "C-unwind" fn pcmk_fence_last(place: Place, target: Text, is_id: bool) -> c_int {
     place.fill(|report| {
-        let Some(target) = target else { return Ok(()) };
+        let Some(target) = target.decoded() else { return Ok(()) };
         let last = fencing::connect(&client_name(), CONNECT_TIMEOUT)
             .and_then(|mut fencer| fencing::find_last(&mut fencer, &target, is_id, report.release));
 
@@ -143,51 +121,30 @@ unsafe extern "C-unwind" fn pcmk_fence_last(xml: *mut *mut XmlNode, target: *con
 /// Lists this host's fence agents.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_fence_installed(xml: *mut *mut XmlNode, _timeout: c_uint) -> c_int {
-    // SAFETY: the module's contract
-    let place = unsafe { Place::clear(xml) };
+unsafe extern "C-unwind" fn pcmk_fence_installed(place: Place, _timeout: c_uint) -> c_int {
     list(place, |_| Ok(Names::installed()))
 }
 
 /// Lists the devices that can fence a node, or all.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_fence_registered(
-    xml: *mut *mut XmlNode,
-    target: *const c_char,
-    timeout: c_uint,
-) -> c_int {
-    // SAFETY: the module's contract
-    let (target, place) = unsafe { (text(target), Place::clear(xml)) };
-    list(place, |fencer| Ok(Names::registered(fencer, target.as_deref(), seconds(timeout))?))
+unsafe extern "C-unwind" fn pcmk_fence_registered(place: Place, target: Text, timeout: c_uint) -> c_int {
+    list(place, |fencer| Ok(Names::registered(fencer, target.decoded().as_deref(), seconds(timeout))?))
 }
 
 /// Lists the nodes that a device reports.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_fence_list_targets(
-    xml: *mut *mut XmlNode,
-    device: *const c_char,
-    timeout: c_uint,
-) -> c_int {
-    // SAFETY: the module's contract
-    let (device, place) = unsafe { (text(device), Place::clear(xml)) };
-    list(place, |fencer| Ok(Names::targets(fencer, &device.ok_or(INVALID)?, seconds(timeout))?))
+unsafe extern "C-unwind" fn pcmk_fence_list_targets(place: Place, device: Text, timeout: c_uint) -> c_int {
+    list(place, |fencer| Ok(Names::targets(fencer, &device.decoded().ok_or(INVALID)?, seconds(timeout))?))
 }
 
 /// Reports a fence agent's metadata.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_fence_metadata(
-    xml: *mut *mut XmlNode,
-    agent: *const c_char,
-    timeout: c_uint,
-) -> c_int {
-    // SAFETY: the module's contract
-    let (agent, place) = unsafe { (text(agent), Place::clear(xml)) };
-
+unsafe extern "C-unwind" fn pcmk_fence_metadata(place: Place, agent: Text, timeout: c_uint) -> c_int {
     with_fencer(place, |report, _| {
-        let metadata = fence_metadata(&agent.ok_or(INVALID)?, fencing::agent_timeout(seconds(timeout)))?;
+        let metadata = fence_metadata(&agent.decoded().ok_or(INVALID)?, fencing::agent_timeout(seconds(timeout)))?;
         report.markup.verbatim_element("metadata", &metadata);
         Ok(())
     })
@@ -197,21 +154,17 @@ unsafe extern "C-unwind" fn pcmk_fence_metadata(
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_fence_validate(
-    xml: *mut *mut XmlNode,
-    agent: *const c_char,
-    device: *const c_char,
-    parameters: *mut GHashTable,
+    place: Place,
+    agent: Text,
+    device: Text,
+    parameters: Table,
     timeout: c_uint,
 ) -> c_int {
-    // SAFETY: the module's contract
-    let (agent, device, parameters, place) =
-        unsafe { (text(agent), text(device), strings_in(parameters), Place::clear(xml)) };
-
     with_fencer(place, |report, _| {
-        let agent = agent.ok_or(INVALID)?;
-        let validation = Validation::run(&agent, parameters, seconds(timeout));
+        let agent = agent.decoded().ok_or(INVALID)?;
+        let validation = Validation::run(&agent, parameters.texts(), seconds(timeout));
 
-        validation.write(device.as_deref(), validation.error.map_or(0, Code::standard), &mut report.markup);
+        validation.write(device.decoded().as_deref(), validation.error.map_or(0, Code::standard), &mut report.markup);
         validation.error.map_or(Ok(()), |code| Err(code.into()))
     })
 }
@@ -220,25 +173,19 @@ unsafe extern "C-unwind" fn pcmk_fence_validate(
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_fence_register_level(
-    xml: *mut *mut XmlNode,
-    target: *const c_char,
+    place: Place,
+    target: Text,
     index: c_int,
-    devices: *mut GList,
+    devices: TextList,
 ) -> c_int {
-    // SAFETY: the module's contract
-    let (target, devices, place) = unsafe { (text(target), texts_in(devices), Place::clear(xml)) };
-    change_level(place, target.map(|target| Request::AddLevel(fencing::level(&target, index, devices))))
+    let target = target.decoded();
+    change_level(place, target.map(|target| Request::AddLevel(fencing::level(&target, index, devices.texts()))))
 }
 
 /// Removes a fencing level.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_fence_unregister_level(
-    xml: *mut *mut XmlNode,
-    target: *const c_char,
-    index: c_int,
-) -> c_int {
-    // SAFETY: the module's contract
-    let (target, place) = unsafe { (text(target), Place::clear(xml)) };
+unsafe extern "C-unwind" fn pcmk_fence_unregister_level(place: Place, target: Text, index: c_int) -> c_int {
+    let target = target.decoded();
     change_level(place, target.map(|target| Request::RemoveLevel(fencing::level(&target, index, Vec::new()))))
 }

@@ -1,27 +1,22 @@
 //! What every function has in common: its report, its result code, and its access to the CIB.
 
-use capi_ffi::pacemaker::{log_line_of, text};
-use capi_scheduling::items;
+use capi_ffi::pacemaker::log_line_of;
+use capi_ffi::{InOut, Text};
+use capi_scheduling::OwnedXml;
 use core_admin::report::LibraryForm;
 use core_messages::results::{self, Code, RC_ERROR, RC_NO_INPUT, RC_SCHEMA_VALIDATION};
 use core_status::Markup;
 use core_types::{Change, LogLine, Release};
 use core_xml::{Document, Limits};
-use glib_sys::GList;
 use pacemaker_admin::cib::{Cib, NO_CIB, selected_file};
 use pacemaker_client::RequestError;
-use std::{
-    ffi::{c_char, c_int},
-    fmt::Display,
-    ptr::null_mut,
-};
-use sys_xml::node::{self, XmlNode};
+use std::ffi::{c_char, c_int};
+use std::fmt::Display;
 
 const NAME: &str = "libpacemaker";
 
 unsafe extern "C" {
     static mut crm_system_name: *const c_char;
-    fn free_xml(node: *mut XmlNode);
 }
 
 /// A standard code other than 0.
@@ -58,7 +53,7 @@ impl Display for Failure {
 /// Returns the name under which the daemons know this program.
 pub(crate) fn client_name() -> String {
     // SAFETY: crm/crm.h: null or a string
-    unsafe { text(crm_system_name) }.unwrap_or_else(|| NAME.to_owned())
+    unsafe { Text::from_ptr(crm_system_name) }.owned().unwrap_or_else(|| NAME.to_owned())
 }
 
 /// Writes a line to the program's log.
@@ -66,44 +61,30 @@ pub(crate) fn log(line: LogLine) {
     log_line_of(line.level, line.function, c"libpacemaker", &line.text);
 }
 
-/// Copies the strings in a list.
-///
-/// # Safety
-/// `list` is null or a list of strings.
-pub(crate) unsafe fn texts_in(list: *const GList) -> Vec<String> {
-    // SAFETY: the caller's contract
-    unsafe { items::<c_char>(list).filter_map(|item| text(item)).collect() }
-}
-
-/// The caller's variable for a report; `None` for a null pointer.
-pub(crate) struct Place<'a>(Option<&'a mut *mut XmlNode>);
+/// An `xmlNode **`: null, or the caller's variable for a report. The caller gives up the previous one.
+#[repr(transparent)]
+pub(crate) struct Place<'a>(InOut<'a, OwnedXml>);
 
 impl Place<'_> {
-    /// Frees the previous report.
-    ///
-    /// # Safety
-    /// `xml` is null, or points to null or to a tree that the caller no longer uses. It stays valid while the result lives.
-    pub(crate) unsafe fn clear(xml: *mut *mut XmlNode) -> Self {
-        // SAFETY: the caller's contract; free_xml() ignores null
-        unsafe {
-            if !xml.is_null() {
-                free_xml(xml.replace(null_mut()));
-            }
-            Place(xml.as_mut())
-        }
+    /// Frees the previous report, for a function that has no new one.
+    #[cfg(pacemaker_3)]
+    pub(crate) fn clear(self) {
+        drop(self.0.map(std::mem::take));
     }
 
     /// Runs a command, stores its report, and returns its standard code.
     pub(crate) fn fill(self, command: impl FnOnce(&mut Report) -> Outcome) -> c_int {
         let Some(place) = self.0 else { return INVALID.0 };
+        // Other arguments may point into the previous report, so it stays until the command has run.
+        let _previous = std::mem::take(place);
+
         let release = capi_scheduling::library_release(pacemaker_client::nearest_release(), cfg!(pacemaker_3));
         let mut report =
             Report { markup: Markup::for_result(release, NAME), release, has_operations: false, errors: Vec::new() };
 
         let code = command(&mut report).map_or_else(|failure| failure.0, |()| 0);
-        let Some(tree) = report.finish(code).as_ref().and_then(node::create) else { return RC_ERROR };
-        *place = tree.as_ptr();
-        code
+        *place = report.finish(code).as_ref().map_or_default(OwnedXml::new);
+        if place.as_ptr().is_null() { RC_ERROR } else { code }
     }
 }
 

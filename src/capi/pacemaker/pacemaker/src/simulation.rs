@@ -1,36 +1,24 @@
 //! Simulations of events and transitions.
-//!
-//! # Safety
-//! Each pointer is null or as `pacemaker.h` describes it.
 
-use crate::report::{Failure, INVALID, Outcome, Place, Report, texts_in};
-use capi_ffi::{
-    entry,
-    pacemaker::{free, text},
-};
+use crate::report::{Failure, INVALID, Outcome, Place, Report};
+use capi_ffi::pacemaker::{Owned, OwnedList, OwnedText};
+use capi_ffi::{In, Text, entry};
+use capi_scheduling::OwnedXml;
 #[cfg(pacemaker_3)]
 use capi_scheduling::objects::Scheduler;
 #[cfg(not(pacemaker_3))]
 use capi_scheduling::objects_2::WorkingSet as Scheduler;
 use core_admin::monitor::{Choice, Monitor, Sections};
-use core_messages::{
-    cib::Operation,
-    exit,
-    results::{RC_DOT_ERROR, RC_ERROR, RC_GRAPH_ERROR, RC_INVALID_TRANSITION},
-};
+use core_messages::cib::Operation;
+use core_messages::exit;
+use core_messages::results::{RC_DOT_ERROR, RC_ERROR, RC_GRAPH_ERROR, RC_INVALID_TRANSITION};
 use core_scheduler::Events;
 use core_status::{Details, Input};
 use core_types::text::to_path;
-use glib_sys::{GList, gboolean};
-use pacemaker_admin::{
-    TIMES, cib,
-    simulation::{self, Depth, Host, Item, Phase, Request},
-};
-use std::{
-    ffi::{c_char, c_int, c_uint},
-    ptr::{NonNull, null_mut},
-};
-use sys_xml::node::{self, XmlNode};
+use glib_sys::gboolean;
+use pacemaker_admin::simulation::{self, Depth, Host, Item, Phase, Request};
+use pacemaker_admin::{TIMES, cib};
+use std::ffi::{c_int, c_uint};
 
 /// The bits of `enum pcmk_sim_flags`.
 const ALL_ACTIONS: c_uint = 1;
@@ -61,45 +49,39 @@ unsafe extern "C-unwind" {
     fn cluster_status(scheduler: *mut Scheduler) -> gboolean;
 }
 
-/// `pcmk_injections_t`, which its caller owns.
+/// `pcmk_injections_t`, which its caller owns. Its values need to be from malloc(3) only for `pcmk_free_injections()`.
 #[repr(C)]
 pub(crate) struct Injections {
-    node_up: *mut GList,
-    node_down: *mut GList,
-    node_fail: *mut GList,
-    op_inject: *mut GList,
-    op_fail: *mut GList,
-    ticket_grant: *mut GList,
-    ticket_revoke: *mut GList,
-    ticket_standby: *mut GList,
-    ticket_activate: *mut GList,
-    watchdog: *mut c_char,
-    quorum: *mut c_char,
+    node_up: OwnedList<OwnedText>,
+    node_down: OwnedList<OwnedText>,
+    node_fail: OwnedList<OwnedText>,
+    op_inject: OwnedList<OwnedText>,
+    op_fail: OwnedList<OwnedText>,
+    ticket_grant: OwnedList<OwnedText>,
+    ticket_revoke: OwnedList<OwnedText>,
+    ticket_standby: OwnedList<OwnedText>,
+    ticket_activate: OwnedList<OwnedText>,
+    watchdog: OwnedText,
+    quorum: OwnedText,
 }
 
 impl Injections {
     /// Returns a request with the events and the failing operations.
-    ///
-    /// # Safety
-    /// As for this module's functions.
-    unsafe fn read(&self) -> Request {
-        // SAFETY: the caller's contract, for each field
-        unsafe {
-            let events = Events {
-                quorum: text(self.quorum),
-                watchdog: text(self.watchdog),
-                up: texts_in(self.node_up),
-                down: texts_in(self.node_down),
-                failed: texts_in(self.node_fail),
-                results: texts_in(self.op_inject),
-                granted: texts_in(self.ticket_grant),
-                revoked: texts_in(self.ticket_revoke),
-                standby: texts_in(self.ticket_standby),
-                activated: texts_in(self.ticket_activate),
-                ..Events::default()
-            };
-            Request { events, failing: texts_in(self.op_fail), ..Request::default() }
-        }
+    fn read(&self) -> Request {
+        let events = Events {
+            quorum: self.quorum.owned(),
+            watchdog: self.watchdog.owned(),
+            up: self.node_up.as_list().texts(),
+            down: self.node_down.as_list().texts(),
+            failed: self.node_fail.as_list().texts(),
+            results: self.op_inject.as_list().texts(),
+            granted: self.ticket_grant.as_list().texts(),
+            revoked: self.ticket_revoke.as_list().texts(),
+            standby: self.ticket_standby.as_list().texts(),
+            activated: self.ticket_activate.as_list().texts(),
+            ..Events::default()
+        };
+        Request { events, failing: self.op_fail.as_list().texts(), ..Request::default() }
     }
 }
 
@@ -213,13 +195,13 @@ impl Job {
 /// # Safety
 /// `scheduler` is one of libpe_status, and the caller no longer uses its content.
 unsafe fn refill(scheduler: *mut Scheduler, cluster: &Input) {
-    // SAFETY: the caller's contract; the scheduler owns its input and its time
+    // SAFETY: a scheduler whose content the caller gives up; after the reset, its fields are null
     unsafe {
         pe_reset_working_set(scheduler);
-        (*scheduler).input = node::create(&cluster.cib).map_or(null_mut(), NonNull::as_ptr);
+        (*scheduler).input = OwnedXml::new(&cluster.cib);
         #[cfg(not(pacemaker_3))]
         {
-            (*scheduler).now = capi_scheduling::create_time(cluster.now);
+            (*scheduler).now = capi_scheduling::OwnedTime::new(cluster.now);
         }
         cluster_status(scheduler);
     }
@@ -229,46 +211,32 @@ unsafe fn refill(scheduler: *mut Scheduler, cluster: &Input) {
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_simulate(
-    xml: *mut *mut XmlNode,
+    place: Place,
     scheduler: *mut Scheduler,
-    injections: *const Injections,
+    injections: In<Injections>,
     flags: c_uint,
     sections: c_uint,
-    date: *const c_char,
-    input_file: *const c_char,
-    graph_file: *const c_char,
-    dot_file: *const c_char,
+    date: Text,
+    input_file: Text,
+    graph_file: Text,
+    dot_file: Text,
 ) -> c_int {
-    // SAFETY: the module's contract
-    let (events, place) = unsafe { (injections.as_ref().map(|injections| injections.read()), Place::clear(xml)) };
-
-    // SAFETY: null or strings
-    let [date, input_file, graph_file, dot_file] = [date, input_file, graph_file, dot_file].map(|c| unsafe { text(c) });
+    let events = injections.map_or_default(Injections::read);
+    let [date, input_file, graph_file, dot_file] = [date, input_file, graph_file, dot_file].map(Text::owned);
     let job = Job { flags, sections, date, input_file, graph_file, dot_file };
 
     place.fill(|report| {
         if scheduler.is_null() {
             return Err(INVALID);
         }
-        // SAFETY: the module's contract
-        job.run(events.unwrap_or_default(), report, |cluster| unsafe { refill(scheduler, cluster) })
+        // SAFETY: pacemaker.h: a scheduler of libpe_status, whose content the simulation replaces
+        job.run(events, report, |cluster| unsafe { refill(scheduler, cluster) })
     })
 }
 
 /// Frees injections with their lists and strings.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_free_injections(injections: *mut Injections) {
-    // SAFETY: the module's contract; the caller no longer uses any part
-    unsafe {
-        let Some(all) = injections.as_ref() else { return };
-        let tickets = [all.ticket_grant, all.ticket_revoke, all.ticket_standby, all.ticket_activate];
-        for list in [all.node_up, all.node_down, all.node_fail, all.op_inject, all.op_fail].into_iter().chain(tickets) {
-            glib_sys::g_list_free_full(list, Some(glib_sys::g_free));
-        }
-
-        free(all.watchdog);
-        free(all.quorum);
-        libc::free(injections.cast());
-    }
+unsafe extern "C-unwind" fn pcmk_free_injections(injections: Option<Owned<Injections>>) {
+    drop(injections);
 }

@@ -1,25 +1,16 @@
 //! Tickets of clusters at several sites.
-//!
-//! # Safety
-//! Each pointer is null or as `pacemaker.h` describes it.
 
-use crate::report::{Failure, INVALID, Outcome, Place, Report, texts_in};
-use capi_ffi::{entry, pacemaker::text};
-use capi_scheduling::strings_in;
+use crate::report::{Failure, INVALID, Outcome, Place, Report};
+use capi_ffi::pacemaker::{Table, TextList};
+use capi_ffi::{Text, entry};
 use core_messages::results::{RC_DUPLICATE_ID, RC_ERROR};
 use core_scheduler::Constraints;
 use core_status::Status;
 use core_xml::Document;
-use glib_sys::{GHashTable, GList};
-use pacemaker_admin::{
-    cib::status_of,
-    tickets::{self, Edit},
-};
-use std::{
-    collections::BTreeMap,
-    ffi::{c_char, c_int},
-};
-use sys_xml::node::XmlNode;
+use pacemaker_admin::cib::status_of;
+use pacemaker_admin::tickets::{self, Edit};
+use std::collections::BTreeMap;
+use std::ffi::c_int;
 
 const UNKNOWN: Failure = Failure(libc::ENXIO);
 const NEEDS_FORCE: Failure = Failure(libc::EACCES);
@@ -30,9 +21,9 @@ fn read_status(cib: Document, report: &mut Report) -> Outcome<Status> {
     Ok(Constraints::read(status).status)
 }
 
-fn change(report: &mut Report, id: Option<String>, edit: &Edit<'_>, is_forced: bool) -> Outcome {
+fn change(report: &mut Report, id: Text, edit: &Edit<'_>, is_forced: bool) -> Outcome {
     report.with_cib(|_, cib| {
-        let id = id.ok_or(INVALID)?;
+        let id = id.decoded().ok_or(INVALID)?;
         if !edit.names().all(|name| tickets::is_attribute_name(name)) {
             return Err(INVALID);
         }
@@ -51,13 +42,10 @@ fn change(report: &mut Report, id: Option<String>, edit: &Edit<'_>, is_forced: b
 /// Reports whether a ticket is granted, or all tickets.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_ticket_info(xml: *mut *mut XmlNode, id: *const c_char) -> c_int {
-    // SAFETY: the module's contract
-    let (id, place) = unsafe { (text(id), Place::clear(xml)) };
-
+unsafe extern "C-unwind" fn pcmk_ticket_info(place: Place, id: Text) -> c_int {
     place.fill(|report| {
         let status = read_status(report.read_cib()?, report)?;
-        tickets::write_summaries(&tickets::select(&status, id.as_deref())?, &mut report.markup);
+        tickets::write_summaries(&tickets::select(&status, id.decoded().as_deref())?, &mut report.markup);
         Ok(())
     })
 }
@@ -65,13 +53,10 @@ unsafe extern "C-unwind" fn pcmk_ticket_info(xml: *mut *mut XmlNode, id: *const 
 /// Reports the stored state of a ticket, or of all.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_ticket_state(xml: *mut *mut XmlNode, id: *const c_char) -> c_int {
-    // SAFETY: the module's contract
-    let (id, place) = unsafe { (text(id), Place::clear(xml)) };
-
+unsafe extern "C-unwind" fn pcmk_ticket_state(place: Place, id: Text) -> c_int {
     place.fill(|report| {
         report.with_cib(|report, cib| {
-            let found = tickets::find_states(cib, id.as_deref())?;
+            let found = tickets::find_states(cib, id.decoded().as_deref())?;
             tickets::write_states(&found, &mut report.markup);
             if found.len() > 1 { Err(Failure(RC_DUPLICATE_ID)) } else { Ok(()) }
         })
@@ -81,13 +66,10 @@ unsafe extern "C-unwind" fn pcmk_ticket_state(xml: *mut *mut XmlNode, id: *const
 /// Reports the constraints that depend on a ticket, or on any.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_ticket_constraints(xml: *mut *mut XmlNode, id: *const c_char) -> c_int {
-    // SAFETY: the module's contract
-    let (id, place) = unsafe { (text(id), Place::clear(xml)) };
-
+unsafe extern "C-unwind" fn pcmk_ticket_constraints(place: Place, id: Text) -> c_int {
     place.fill(|report| {
         report.with_cib(|report, cib| {
-            tickets::write_constraints(&tickets::find_constraints(cib, id.as_deref())?, &mut report.markup);
+            tickets::write_constraints(&tickets::find_constraints(cib, id.decoded().as_deref())?, &mut report.markup);
             Ok(())
         })
     })
@@ -96,14 +78,8 @@ unsafe extern "C-unwind" fn pcmk_ticket_constraints(xml: *mut *mut XmlNode, id: 
 /// Reports a ticket's attribute, or else a default.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_ticket_get_attr(
-    xml: *mut *mut XmlNode,
-    id: *const c_char,
-    name: *const c_char,
-    default: *const c_char,
-) -> c_int {
-    // SAFETY: the module's contract
-    let (id, name, default, place) = unsafe { (text(id), text(name), text(default), Place::clear(xml)) };
+unsafe extern "C-unwind" fn pcmk_ticket_get_attr(place: Place, id: Text, name: Text, default: Text) -> c_int {
+    let [id, name, default] = [id, name, default].map(Text::decoded);
 
     place.fill(|report| {
         let status = read_status(report.read_cib()?, report)?;
@@ -118,42 +94,27 @@ unsafe extern "C-unwind" fn pcmk_ticket_get_attr(
 /// Sets attributes of a ticket.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_ticket_set_attr(
-    xml: *mut *mut XmlNode,
-    id: *const c_char,
-    values: *mut GHashTable,
-    is_forced: bool,
-) -> c_int {
-    // SAFETY: the module's contract
-    let (id, values, place) = unsafe { (text(id), strings_in(values), Place::clear(xml)) };
-    place.fill(|report| change(report, id, &Edit { values: &values, removed: &[] }, is_forced))
+unsafe extern "C-unwind" fn pcmk_ticket_set_attr(place: Place, id: Text, values: Table, is_forced: bool) -> c_int {
+    place.fill(|report| change(report, id, &Edit { values: &values.texts(), removed: &[] }, is_forced))
 }
 
 /// Removes attributes of a ticket.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_ticket_remove_attr(
-    xml: *mut *mut XmlNode,
-    id: *const c_char,
-    names: *mut GList,
-    is_forced: bool,
-) -> c_int {
-    // SAFETY: the module's contract
-    let (id, names, place) = unsafe { (text(id), texts_in(names), Place::clear(xml)) };
-    place.fill(|report| change(report, id, &Edit { values: &BTreeMap::new(), removed: &names }, is_forced))
+unsafe extern "C-unwind" fn pcmk_ticket_remove_attr(place: Place, id: Text, names: TextList, is_forced: bool) -> c_int {
+    place.fill(|report| change(report, id, &Edit { values: &BTreeMap::new(), removed: &names.texts() }, is_forced))
 }
 
 /// Removes a ticket's state.
 #[entry(on_panic = RC_ERROR)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_ticket_delete(xml: *mut *mut XmlNode, id: *const c_char, is_forced: bool) -> c_int {
-    // SAFETY: the module's contract
-    let (id, place) = unsafe { (text(id), Place::clear(xml)) };
+unsafe extern "C-unwind" fn pcmk_ticket_delete(place: Place, id: Text, is_forced: bool) -> c_int {
+    let id = id.decoded();
 
     place.fill(|report| {
         report.with_cib(|report, cib| {
             let id = id.ok_or(INVALID)?;
-            if !is_forced && read_status(cib.query(None)?, report)?.tickets.get(&id).ok_or(UNKNOWN)?.is_granted {
+            if !is_forced && read_status(cib.query(None)?, report)?.tickets.get(&*id).ok_or(UNKNOWN)?.is_granted {
                 return Err(NEEDS_FORCE);
             }
 

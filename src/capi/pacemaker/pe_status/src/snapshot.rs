@@ -4,18 +4,18 @@
 //! the address of their working set, until that is reset.
 
 use crate::layout::{self, Node, Resource, WorkingSet};
-use capi_ffi::{Guard, Lock};
+use capi_ffi::pacemaker::OwnedList;
+use capi_ffi::{Guard, In, Lock};
+use capi_scheduling::Filled;
 use core_status::{NodeIndex, RscId, Status};
-use glib_sys::GList;
 use std::collections::BTreeMap;
-use std::mem::MaybeUninit;
 
-/// Structures at fixed addresses, which start with all bytes 0. C may change them, so only pointers to them are handed out.
-struct Arena<T>(*mut [MaybeUninit<T>]);
+/// Structures at fixed addresses, which start empty. C may change them, so only pointers to them are handed out.
+struct Arena<T>(*mut [T]);
 
-impl<T> Arena<T> {
+impl<T: Default> Arena<T> {
     fn new(count: usize) -> Arena<T> {
-        Arena(Box::into_raw((0..count).map(|_| MaybeUninit::zeroed()).collect()))
+        Arena(Box::into_raw((0..count).map(|_| T::default()).collect()))
     }
 
     /// Returns the address of a structure.
@@ -40,12 +40,13 @@ impl<T> Drop for Arena<T> {
 /// A status, and the memory of its nodes and resources. It frees all that their fields own.
 #[repr(C)]
 pub(crate) struct Snapshot {
-    /// Comes first, for `capi_scheduling::objects::source_of`.
+    /// Comes first, for `Filled::source` in other libraries.
     set: *const WorkingSet,
     pub(crate) status: Status,
+    /// Is dropped before the details, because its tables of nodes borrow their ids.
+    resources: Arena<layout::Slot>,
     nodes: Arena<Node>,
     details: Arena<layout::Details>,
-    resources: Arena<layout::Slot>,
 }
 
 /// Owns a snapshot, to which its resources point.
@@ -72,9 +73,9 @@ impl Snapshot {
     pub(crate) fn keep(status: Status, set: *const WorkingSet) -> *const Snapshot {
         let snapshot = Box::into_raw(Box::new(Snapshot {
             set,
+            resources: Arena::new(status.resources.ids().len()),
             nodes: Arena::new(status.nodes.count()),
             details: Arena::new(status.nodes.count()),
-            resources: Arena::new(status.resources.ids().len()),
             status,
         }));
         kept().entry(set.addr()).or_default().push(OwnedSnapshot(snapshot));
@@ -87,28 +88,24 @@ impl Snapshot {
     }
 
     /// Frees the snapshots of a working set.
-    pub(crate) fn free_all(set: *const WorkingSet) {
+    ///
+    /// # Safety
+    /// Neither they nor their nodes and resources are used again.
+    pub(crate) unsafe fn free_all(set: *const WorkingSet) {
         let removed = kept().remove(&set.addr());
         drop(removed);
     }
 
-    /// Returns the snapshot and the id of a resource. Returns `None` for null, and for a resource that a caller has made.
-    ///
-    /// # Safety
-    /// `rsc` is null or a resource whose working set is not reset during `'a`.
-    pub(crate) unsafe fn of<'a>(rsc: *const Resource) -> Option<(&'a Snapshot, RscId)> {
-        // SAFETY: the caller's contract; the private field is null or the resource's snapshot
-        let snapshot = unsafe { rsc.as_ref()?.private.cast::<Snapshot>().as_ref() }?;
-        Some((snapshot, RscId::new(snapshot.resources.index_of(rsc.cast())?)?))
+    /// Returns the snapshot and the id of a resource. Returns `None` for a resource that a caller has made.
+    pub(crate) fn of(rsc: &Filled<Resource>) -> Option<(&Snapshot, RscId)> {
+        // SAFETY: the private field is null or the resource's snapshot, which lives until the working set is reset
+        let snapshot = unsafe { rsc.get(|fields| fields.private).cast::<Snapshot>().as_ref() }?;
+        Some((snapshot, RscId::new(snapshot.resources.index_of(rsc.as_ptr().cast())?)?))
     }
 
     /// Returns the id of a node or of a copy of it. Returns `None` for null, and for nodes of other snapshots.
-    ///
-    /// # Safety
-    /// `node` is null or a node.
-    pub(crate) unsafe fn id_of(&self, node: *const Node) -> Option<NodeIndex> {
-        // SAFETY: the caller's contract
-        NodeIndex::new(self.details.index_of(unsafe { node.as_ref() }?.details.cast())?)
+    pub(crate) fn id_of(&self, node: In<Filled<Node>>) -> Option<NodeIndex> {
+        NodeIndex::new(self.details.index_of(node?.get(|fields| fields.details).cast())?)
     }
 
     /// Returns a node's structure, or null for `None`.
@@ -126,23 +123,18 @@ impl Snapshot {
         rsc.into().map_or(std::ptr::null_mut(), |rsc| self.resources.at(rsc.index()).cast())
     }
 
+    /// Returns a resource's structure with its private part.
+    pub(crate) fn slot(&self, rsc: RscId) -> *mut layout::Slot {
+        self.resources.at(rsc.index())
+    }
+
     /// Creates a list of nodes.
-    pub(crate) fn node_list(&self, nodes: &[NodeIndex]) -> *mut GList {
-        capi_scheduling::list_of(nodes.iter().map(|node| self.node(*node)))
+    pub(crate) fn node_list(&self, nodes: &[NodeIndex]) -> OwnedList<*mut Node> {
+        nodes.iter().map(|node| self.node(*node)).collect()
     }
 
     /// Creates a list of resources.
-    pub(crate) fn resource_list(&self, rscs: &[RscId]) -> *mut GList {
-        capi_scheduling::list_of(rscs.iter().map(|rsc| self.resource(*rsc)))
-    }
-}
-
-impl Drop for Snapshot {
-    fn drop(&mut self) {
-        // SAFETY: this snapshot's structures, which are empty or filled by `layout`, and are not used any more
-        unsafe {
-            self.status.resources.ids().for_each(|rsc| layout::clear_resource(self.resource(rsc)));
-            self.status.nodes.ids().for_each(|node| layout::clear_node(&*self.details(node)));
-        }
+    pub(crate) fn resource_list(&self, rscs: &[RscId]) -> OwnedList<*mut Resource> {
+        rscs.iter().map(|rsc| self.resource(*rsc)).collect()
     }
 }

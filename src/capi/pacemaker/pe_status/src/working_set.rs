@@ -19,12 +19,7 @@ use core_types::Release;
 use core_xml::{Document, compare_versions};
 use glib_sys::{GFALSE, gboolean};
 use std::ptr::null_mut;
-use sys_xml::node::{self, XmlNode};
-
-unsafe extern "C" {
-    /// libcrmcommon's function, which also frees its private data of each node. Ignores null.
-    pub(crate) fn free_xml(node: *mut XmlNode);
-}
+use sys_xml::node;
 
 /// Returns the host's release, but none that is older than the library's generation.
 pub(crate) fn release() -> Release {
@@ -60,7 +55,7 @@ fn report(status: &Status) {
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pe_new_working_set() -> *mut WorkingSet {
     let set = allocate();
-    // SAFETY: null or a cleared structure
+    // SAFETY: null, or new memory for the structure
     unsafe { set_working_set_defaults(set) };
     set
 }
@@ -69,7 +64,7 @@ unsafe extern "C-unwind" fn pe_new_working_set() -> *mut WorkingSet {
 #[entry]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pe_free_working_set(set: *mut WorkingSet) {
-    // SAFETY: the module's contract; `pe_new_working_set` uses calloc(3)
+    // SAFETY: null, or a working set from calloc(3) in `pe_new_working_set()`, which the caller gives up
     unsafe {
         pe_reset_working_set(set);
         #[cfg(not(pacemaker_3))]
@@ -101,12 +96,14 @@ unsafe extern "C-unwind" fn set_working_set_defaults(set: *mut WorkingSet) {
 #[entry]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pe_reset_working_set(set: *mut WorkingSet) {
-    // SAFETY: the module's contract
+    if set.is_null() {
+        return;
+    }
+
+    // SAFETY: the fields own their values, and the caller gives these up; they are overwritten before anything reads them
     unsafe {
-        let Some(fields) = set.as_mut() else { return };
-        layout::clear_results(fields);
-        layout::clear_inputs(fields);
         Snapshot::free_all(set);
+        set.drop_in_place();
         set_working_set_defaults(set);
     }
 }
@@ -115,7 +112,7 @@ unsafe extern "C-unwind" fn pe_reset_working_set(set: *mut WorkingSet) {
 #[entry]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn cleanup_calculations(set: *mut WorkingSet) {
-    // SAFETY: the module's contract
+    // SAFETY: both functions take null or a working set whose content the caller gives up
     unsafe { pe_reset_working_set(set) };
 }
 
@@ -123,32 +120,32 @@ unsafe extern "C-unwind" fn cleanup_calculations(set: *mut WorkingSet) {
 #[entry(on_panic = GFALSE)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn cluster_status(set: *mut WorkingSet) -> gboolean {
-    // SAFETY: the module's contract
+    // SAFETY: null or a working set, which only this thread uses
     let Some(fields) = (unsafe { set.as_mut() }) else { return GFALSE };
-    // SAFETY: the same
-    let read = unsafe { node::read_with_nodes(fields.input) };
+    let read = fields.input.read_with_nodes();
     let Some(node::Read { document, nodes }) = read.filter(|read| !is_refused(&read.document)) else { return GFALSE };
-    // SAFETY: the same
-    let mut input = Input::new(document, unsafe { layout::time_of(fields) }, release());
+
+    let mut input = Input::new(document, layout::time_of(fields), release());
     input.time_text = Some(sys_os::text_of_time);
     input.assumes_fence_device = fields.flags & flags::HAS_FENCE_DEVICE != 0;
     input.is_configuration_only = fields.flags & flags::QUICK_LOCATION != 0;
     let mut status = Status::read(input);
     status.report_complexity();
     report(&status);
+
     // SAFETY: the snapshot lives until the working set is reset
     let snapshot = unsafe { &*Snapshot::keep(status, set) };
-    // SAFETY: the module's contract, and a new snapshot of its input
+    fields.dc_node = snapshot.node(snapshot.status.dc);
+    fields.flags = flags::of_cluster(&snapshot.status, fields.flags);
+    fields.no_quorum_policy = flags::quorum_policy(snapshot.status.options.no_quorum_policy);
+    fields.nodes = snapshot.node_list(&snapshot.status.nodes.to_vec());
+    #[cfg(pacemaker_3)]
+    {
+        fields.private = Some(pe_reset_working_set);
+    }
+
+    // SAFETY: a working set with a new snapshot of its input; `fields` is not used again
     unsafe {
-        layout::clear_results(fields);
-        fields.dc_node = snapshot.node(snapshot.status.dc);
-        fields.flags = flags::of_cluster(&snapshot.status, fields.flags);
-        fields.no_quorum_policy = flags::quorum_policy(snapshot.status.options.no_quorum_policy);
-        fields.nodes = snapshot.node_list(&snapshot.status.nodes.to_vec());
-        #[cfg(pacemaker_3)]
-        {
-            fields.private = Some(pe_reset_working_set);
-        }
         layout::fill(set, snapshot, &nodes);
         #[cfg(not(pacemaker_3))]
         later::fill(set, Some(&snapshot.status));

@@ -4,11 +4,14 @@
 //! only wants a core dump, unless that is a daemon. sbd is none, and its end resets the node. So here a child dumps the core.
 
 use super::{log, mainloop, system_name};
-use capi_ffi::pacemaker::{entry, guarded, log, text};
+use capi_ffi::Text;
+use capi_ffi::pacemaker::{entry, guarded, log};
 use core_messages::exit;
 use glib_sys::{GFALSE, gboolean};
-use nix::{errno::Errno, sys::wait::waitpid, unistd};
-use std::ffi::{c_char, c_int};
+use nix::errno::Errno;
+use nix::sys::wait::waitpid;
+use nix::unistd;
+use std::ffi::c_int;
 
 /// A condition that does not hold, and its place in the source.
 pub(super) struct Violation<'a> {
@@ -72,21 +75,17 @@ extern "C-unwind" fn crm_exit(status: c_int) -> ! {
 }
 
 /// Reports a condition that does not hold. Ends the process unless `do_fork` is true.
-///
-/// # Safety
-/// The texts are null or strings.
 #[entry]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn crm_abort(
-    file: *const c_char,
-    function: *const c_char,
+    file: Text,
+    function: Text,
     line: c_int,
-    condition: *const c_char,
+    condition: Text,
     do_core: gboolean,
     do_fork: gboolean,
 ) {
-    // SAFETY: null or strings, by the caller's contract
-    let texts = [file, function, condition].map(|part| unsafe { text(part) });
+    let texts = [file, function, condition].map(Text::decoded);
     let [file, function, condition] = texts.each_ref().map(|part| part.as_deref().unwrap_or("(null)"));
     let violation = Violation { file, function, line, condition };
     if do_fork == GFALSE {

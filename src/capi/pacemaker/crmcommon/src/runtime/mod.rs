@@ -5,7 +5,7 @@ mod ipc;
 mod log;
 mod mainloop;
 
-use capi_ffi::pacemaker::text;
+use capi_ffi::Text;
 use nix::errno::Errno;
 use std::ffi::c_char;
 use std::ops::Deref;
@@ -16,8 +16,8 @@ static mut crm_system_name: *mut c_char = std::ptr::null_mut();
 
 /// Returns the program's name, if it has one.
 pub(crate) fn system_name() -> Option<String> {
-    // SAFETY: null or a string, and only one thread uses the library
-    unsafe { text(crm_system_name) }
+    // SAFETY: crm/crm.h: null or a string, and only one thread uses the library
+    unsafe { Text::from_ptr(crm_system_name) }.owned()
 }
 
 /// A value that exists once in a process. Nothing of it stays borrowed while a user's function runs.

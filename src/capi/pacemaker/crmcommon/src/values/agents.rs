@@ -1,15 +1,10 @@
 //! Classes and names of agents (`agents.h`).
 
-use capi_ffi::{
-    entry,
-    pacemaker::{malloc_text, text},
-    set,
-};
+use capi_ffi::pacemaker::malloc_text;
+use capi_ffi::{Out, Text, entry};
 use core_agents::{AgentName, Class, is_pacemaker_parameter};
-use std::{
-    ffi::{c_char, c_int},
-    ptr::null_mut,
-};
+use std::ffi::{c_char, c_int};
+use std::ptr::null_mut;
 
 /// Returns the class with a name, as far as this generation has it. Upstart's jobs had the properties of services.
 pub(super) fn class_of(name: &str) -> Class {
@@ -43,21 +38,15 @@ fn capabilities(class: Class) -> u32 {
 /// Returns the properties of a class.
 #[entry(on_panic = 0)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_get_ra_caps(class: *const c_char) -> u32 {
-    // SAFETY: null or a string
-    unsafe { text(class) }.map_or(0, |class| capabilities(class_of(&class)))
+unsafe extern "C-unwind" fn pcmk_get_ra_caps(class: Text) -> u32 {
+    class.decoded().map_or(0, |class| capabilities(class_of(&class)))
 }
 
 /// Returns an agent's full name for free(3), or null.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_generate_ra_key(
-    class: *const c_char,
-    provider: *const c_char,
-    kind: *const c_char,
-) -> *mut c_char {
-    // SAFETY: null or strings
-    let [class, provider, kind] = [class, provider, kind].map(|part| unsafe { text(part) }.unwrap_or_default());
+unsafe extern "C-unwind" fn crm_generate_ra_key(class: Text, provider: Text, kind: Text) -> *mut c_char {
+    let [class, provider, kind] = [class, provider, kind].map(|part| part.decoded().unwrap_or_default());
     AgentName::new(&class, &provider, &kind).map_or(null_mut(), |name| malloc_text(&name.to_string()))
 }
 
@@ -65,19 +54,19 @@ unsafe extern "C-unwind" fn crm_generate_ra_key(
 #[entry(on_panic = -libc::EINVAL)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn crm_parse_agent_spec(
-    name: *const c_char,
-    class: *mut *mut c_char,
-    provider: *mut *mut c_char,
-    kind: *mut *mut c_char,
+    name: Text,
+    class: Out<*mut c_char>,
+    provider: Out<*mut c_char>,
+    kind: Out<*mut c_char>,
 ) -> c_int {
-    let places = [class, provider, kind];
-    // SAFETY: null or a string
-    let Some(name) = unsafe { text(name) }.filter(|_| !places.contains(&null_mut())) else { return -libc::EINVAL };
+    let (Some(name), Some(class), Some(provider), Some(kind)) = (name.decoded(), class, provider, kind) else {
+        return -libc::EINVAL;
+    };
+
     let name = AgentName::parse(&name);
     let parts = name.map_or_default(|name| [Some(name.class), name.provider, Some(name.kind)]);
-    for (place, part) in places.into_iter().zip(parts) {
-        // SAFETY: a place for the result
-        unsafe { set(place, part.map_or(null_mut(), malloc_text)) };
+    for (place, part) in [class, provider, kind].into_iter().zip(parts) {
+        place.write(part.map_or(null_mut(), malloc_text));
     }
     if name.is_some() { 0 } else { -libc::EINVAL }
 }
@@ -85,16 +74,14 @@ unsafe extern "C-unwind" fn crm_parse_agent_spec(
 /// Returns whether a parameter of a fence device is for pacemaker.
 #[entry(on_panic = false)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_stonith_param(name: *const c_char) -> bool {
-    // SAFETY: null or a string
-    unsafe { text(name) }.is_some_and(|name| is_pacemaker_parameter(&name))
+unsafe extern "C-unwind" fn pcmk_stonith_param(name: Text) -> bool {
+    name.decoded().is_some_and(|name| is_pacemaker_parameter(&name))
 }
 
 /// Returns whether a class has providers.
 #[cfg(not(pacemaker_3))]
 #[entry(on_panic = false)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_provider_required(class: *const c_char) -> bool {
-    // SAFETY: null or a string
-    unsafe { text(class) }.is_some_and(|class| Class::of(&class).has_providers())
+unsafe extern "C-unwind" fn crm_provider_required(class: Text) -> bool {
+    class.decoded().is_some_and(|class| Class::of(&class).has_providers())
 }

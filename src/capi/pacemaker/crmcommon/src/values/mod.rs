@@ -1,8 +1,5 @@
 //! Result codes, strings, scores, keys of operations, agents and times: `results.h`, `util.h`, `agents.h` and `iso8601.h`, and the
 //! headers that 3.0 has split from them.
-//!
-//! # Safety
-//! All functions here have one contract: each pointer is null, or valid for what the header says. Strings end with NUL.
 
 mod agents;
 #[cfg(not(pacemaker_3))]

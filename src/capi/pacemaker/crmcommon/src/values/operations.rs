@@ -1,21 +1,16 @@
 //! Keys, results and elements of operations (`util.h`; `actions.h` and `probes.h` of 3.0).
 
 use super::agents::class_of;
-use capi_ffi::{
-    entry, log,
-    pacemaker::{c_text, malloc_text, text},
-    set, set_with,
-};
+use capi_ffi::pacemaker::{Table, c_text, malloc_text};
+use capi_ffi::{In, Out, Text, entry, log, write_optional, write_with};
 use core_agents::{ExecStatus, has_failed, is_impossible, is_probe, records_parameters, split_operation_key};
 use core_cib_model::status::names;
 use core_messages::controller::TransitionKey;
 use core_types::leading_integer;
 use core_xml::{is_name, sanitize_id};
 use glib_sys::gboolean;
-use std::{
-    ffi::{CStr, c_char, c_int, c_uint},
-    ptr::null_mut,
-};
+use std::ffi::{CStr, c_char, c_int, c_uint};
+use std::ptr::{null, null_mut};
 use sys_xml::live::Node;
 
 /// Length of a UUID as text.
@@ -24,12 +19,12 @@ const UUID_LENGTH: usize = 36;
 /// The beginning of `lrmd_event_data_t`, which is the same in both generations.
 #[repr(C)]
 #[derive(Debug)]
-pub(crate) struct Event {
+pub(crate) struct Event<'a> {
     kind: c_uint,
     resource: *const c_char,
     task: *const c_char,
     /// Null, or the transition key.
-    user_data: *const c_char,
+    user_data: Text<'a>,
     call_id: c_int,
     timeout: c_int,
     interval: c_uint,
@@ -40,20 +35,16 @@ pub(crate) struct Event {
 }
 
 /// The caller's places for the parts of a transition key. Each may be null.
-#[derive(Clone, Copy)]
-struct KeyPlaces {
-    uuid: *mut *mut c_char,
-    transition: *mut c_int,
-    action: *mut c_int,
-    expected_code: *mut c_int,
+struct KeyPlaces<'a> {
+    uuid: Out<'a, *mut c_char>,
+    transition: Out<'a, c_int>,
+    action: Out<'a, c_int>,
+    expected_code: Out<'a, c_int>,
 }
 
-impl KeyPlaces {
+impl KeyPlaces<'_> {
     /// Stores the parts of a key, or null and -1 if it is invalid. Returns whether it is valid.
-    ///
-    /// # Safety
-    /// The pointers are null or valid.
-    unsafe fn decode(self, text: &str) -> bool {
+    fn decode(self, text: &str) -> bool {
         let key = TransitionKey::parse(text);
         let key = key.as_ref().and_then(|key| {
             // short ids are padded with blanks
@@ -61,13 +52,12 @@ impl KeyPlaces {
             Some((uuid, [key.transition.try_into().ok()?, key.action.try_into().ok()?, key.expected_code]))
         });
         let [transition, action, expected_code] = key.as_ref().map_or([-1; 3], |(_, numbers)| *numbers);
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            set_with(self.uuid, || key.as_ref().map_or(null_mut(), |(uuid, _)| malloc_text(uuid)));
-            set(self.transition, transition);
-            set(self.action, action);
-            set(self.expected_code, expected_code);
-        }
+
+        write_with(self.uuid, || key.as_ref().map_or(null_mut(), |(uuid, _)| malloc_text(uuid)));
+        write_optional(self.transition, transition);
+        write_optional(self.action, action);
+        write_optional(self.expected_code, expected_code);
+
         if key.is_none() {
             log!(Error, c"decode_transition_key", "Invalid transition key '{text}'");
         }
@@ -103,20 +93,18 @@ fn is_probe_entry(entry: Node) -> bool {
 #[entry(on_panic = 0)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn parse_op_key(
-    key: *const c_char,
-    resource: *mut *mut c_char,
-    task: *mut *mut c_char,
-    interval: *mut c_uint,
+    key: Text,
+    resource: Out<*mut c_char>,
+    task: Out<*mut c_char>,
+    interval: Out<c_uint>,
 ) -> gboolean {
-    // SAFETY: null or a string
-    let key = unsafe { text(key) }.unwrap_or_default();
+    let key = key.decoded().unwrap_or_default();
     let parts = split_operation_key(&key);
-    // SAFETY: null, or places for the results
-    unsafe {
-        set_with(resource, || parts.map_or(null_mut(), |(resource, ..)| malloc_text(resource)));
-        set_with(task, || parts.map_or(null_mut(), |(_, task, _)| malloc_text(task)));
-        set(interval, parts.map_or(0, |(.., interval)| interval));
-    }
+
+    write_with(resource, || parts.map_or(null_mut(), |(resource, ..)| malloc_text(resource)));
+    write_with(task, || parts.map_or(null_mut(), |(_, task, _)| malloc_text(task)));
+    write_optional(interval, parts.map_or(0, |(.., interval)| interval));
+
     parts.is_some().into()
 }
 
@@ -124,67 +112,59 @@ unsafe extern "C-unwind" fn parse_op_key(
 #[entry(on_panic = 0)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn decode_transition_key(
-    key: *const c_char,
-    uuid: *mut *mut c_char,
-    transition: *mut c_int,
-    action: *mut c_int,
-    expected_code: *mut c_int,
+    key: Text,
+    uuid: Out<*mut c_char>,
+    transition: Out<c_int>,
+    action: Out<c_int>,
+    expected_code: Out<c_int>,
 ) -> gboolean {
-    // SAFETY: null or a string, and null or places for the results
-    unsafe { KeyPlaces { uuid, transition, action, expected_code }.decode(&text(key).unwrap_or_default()) }.into()
+    KeyPlaces { uuid, transition, action, expected_code }.decode(&key.decoded().unwrap_or_default()).into()
 }
 
 /// Splits a result with its transition key.
 #[entry(on_panic = 0)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn decode_transition_magic(
-    magic: *const c_char,
-    uuid: *mut *mut c_char,
-    transition: *mut c_int,
-    action: *mut c_int,
-    status: *mut c_int,
-    code: *mut c_int,
-    expected_code: *mut c_int,
+    magic: Text,
+    uuid: Out<*mut c_char>,
+    transition: Out<c_int>,
+    action: Out<c_int>,
+    status: Out<c_int>,
+    code: Out<c_int>,
+    expected_code: Out<c_int>,
 ) -> gboolean {
-    // SAFETY: null or a string
-    let magic = unsafe { text(magic) }.unwrap_or_default();
+    let magic = magic.decoded().unwrap_or_default();
     let Some((found_status, found_code, key)) = TransitionKey::split_magic(&magic) else {
         log!(Warning, c"decode_transition_magic", "Transition information '{magic}' incomplete");
         return 0;
     };
-    // SAFETY: null, or places for the results
-    unsafe {
-        set(status, found_status);
-        set(code, found_code);
-        KeyPlaces { uuid, transition, action, expected_code }.decode(key).into()
-    }
+
+    write_optional(status, found_status);
+    write_optional(code, found_code);
+    KeyPlaces { uuid, transition, action, expected_code }.decode(key).into()
 }
 
 /// Returns the exit code that an operation's transition key expects.
 #[entry(on_panic = -1)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn rsc_op_expected_rc(event: *const Event) -> c_int {
-    // SAFETY: null or an event, whose data are null or a string
-    let key = unsafe { event.as_ref().and_then(|event| text(event.user_data)) };
+unsafe extern "C-unwind" fn rsc_op_expected_rc(event: In<Event>) -> c_int {
+    let key = event.and_then(|event| event.user_data.decoded());
     key.map_or(0, |key| TransitionKey::parse_expected_code(&key).unwrap_or(-1))
 }
 
 /// Returns whether an operation has failed.
 #[entry(on_panic = 1)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn did_rsc_op_fail(event: *const Event, expected_code: c_int) -> gboolean {
-    // SAFETY: null or an event
-    unsafe { event.as_ref() }
-        .is_none_or(|event| has_failed(ExecStatus::of(event.status), event.code, expected_code))
-        .into()
+unsafe extern "C-unwind" fn did_rsc_op_fail(event: In<Event>, expected_code: c_int) -> gboolean {
+    event.is_none_or(|event| has_failed(ExecStatus::of(event.status), event.code, expected_code)).into()
 }
 
 /// Returns whether an operation's entry needs the agent's metadata.
 #[entry(on_panic = false)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_op_needs_metadata(class: *const c_char, task: *const c_char) -> bool {
-    // SAFETY: null or strings
-    let (class, task) = unsafe { (text(class), text(task)) };
+unsafe extern "C-unwind" fn crm_op_needs_metadata(class: Text, task: Text) -> bool {
+    let class = class.decoded();
+    let task = task.decoded();
     (class.is_some() || task.is_some())
         && class.is_none_or(|class| class_of(&class).has_parameters())
         && task.is_none_or(|task| records_parameters(&task))
@@ -195,13 +175,12 @@ unsafe extern "C-unwind" fn crm_op_needs_metadata(class: *const c_char, task: *c
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn crm_create_op_xml(
     parent: Option<Node>,
-    prefix: *const c_char,
-    task: *const c_char,
-    interval: *const c_char,
-    timeout: *const c_char,
+    prefix: Text,
+    task: Text,
+    interval: Text,
+    timeout: Text,
 ) -> Option<Node> {
-    // SAFETY: null or strings
-    let [prefix, task, interval, timeout] = [prefix, task, interval, timeout].map(|part| unsafe { text(part) });
+    let [prefix, task, interval, timeout] = [prefix, task, interval, timeout].map(Text::owned);
     let (Some(prefix), Some(task), Some(interval)) = (prefix, task, interval) else { return None };
     let operation = parent.map_or_else(|| Node::new_root(c"op"), |parent| parent.append_element(c"op"))?;
     let id = valid_id(&format!("{prefix}-{task}-{interval}"));
@@ -218,9 +197,8 @@ unsafe extern "C-unwind" fn crm_create_op_xml(
 /// Returns whether an action is a probe.
 #[entry(on_panic = false)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_is_probe(task: *const c_char, interval: c_uint) -> bool {
-    // SAFETY: null or a string
-    unsafe { text(task) }.is_some_and(|task| is_probe(&task, interval))
+unsafe extern "C-unwind" fn pcmk_is_probe(task: Text, interval: c_uint) -> bool {
+    task.decoded().is_some_and(|task| is_probe(&task, interval))
 }
 
 /// Returns whether an entry of a history is a probe.
@@ -241,18 +219,13 @@ unsafe extern "C-unwind" fn pcmk_xe_mask_probe_failure(entry: Option<Node>) -> b
 /// Returns the name of a meta-attribute's parameter for free(3).
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_meta_name(name: *const c_char) -> *mut c_char {
-    // SAFETY: null or a string
-    unsafe { text(name) }.map_or(null_mut(), |name| malloc_text(&core_cib_model::values::meta_parameter(&name)))
+unsafe extern "C-unwind" fn crm_meta_name(name: Text) -> *mut c_char {
+    name.decoded().map_or(null_mut(), |name| malloc_text(&core_cib_model::values::meta_parameter(&name)))
 }
 
 /// Returns the value of a meta-attribute's parameter in a table.
-#[entry(on_panic = std::ptr::null())]
+#[entry(on_panic = null())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_meta_value(table: *mut glib_sys::GHashTable, name: *const c_char) -> *const c_char {
-    // SAFETY: null or a string
-    let Some(name) = unsafe { text(name) }.filter(|_| !table.is_null()) else { return std::ptr::null() };
-    let key = c_text(&core_cib_model::values::meta_parameter(&name));
-    // SAFETY: g_hash_table_lookup(): a table with strings as keys
-    unsafe { glib_sys::g_hash_table_lookup(table, key.as_ptr().cast()) }.cast()
+unsafe extern "C-unwind" fn crm_meta_value(table: Table, name: Text) -> *const c_char {
+    name.decoded().map_or(null(), |name| table.value_ptr(&core_cib_model::values::meta_parameter(&name)))
 }

@@ -1,7 +1,8 @@
 //! Names, descriptions and conversions of result codes (`results.h`).
 
 use crate::xml::constant;
-use capi_ffi::{entry, pacemaker::results, set};
+use capi_ffi::pacemaker::results;
+use capi_ffi::{Out, entry, write_optional};
 use core_messages::exit;
 use pacemaker_client::nearest_release;
 use std::ffi::{c_char, c_int, c_uint};
@@ -50,8 +51,8 @@ fn exit_text(code: c_int) -> *const c_char {
 unsafe extern "C-unwind" fn pcmk_result_get_strings(
     code: c_int,
     kind: c_uint,
-    name: *mut *const c_char,
-    description: *mut *const c_char,
+    name: Out<*const c_char>,
+    description: Out<*const c_char>,
 ) -> c_int {
     let found = match kind {
         LEGACY => (legacy_name(code), standard_text(results::legacy_to_rc(code))),
@@ -59,11 +60,9 @@ unsafe extern "C-unwind" fn pcmk_result_get_strings(
         EXIT => (exit_name(code), exit_text(code)),
         _ => return results::RC_UNDETERMINED,
     };
-    // SAFETY: null, or places for the results
-    unsafe {
-        set(name, found.0);
-        set(description, found.1);
-    }
+
+    write_optional(name, found.0);
+    write_optional(description, found.1);
     0
 }
 

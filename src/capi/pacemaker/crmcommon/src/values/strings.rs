@@ -1,19 +1,14 @@
 //! Booleans, scores, lengths of time and versions in strings (`util.h`; `strings.h` and `scores.h` of 3.0).
 
-use capi_ffi::{
-    entry, log,
-    pacemaker::{malloc_formatted, text},
-    set,
-};
+use capi_ffi::pacemaker::malloc_formatted;
+use capi_ffi::{Out, Text, entry, log, write_optional};
 use core_cib_model::values::{
     format_score, is_infinity, is_minus_infinity, is_true, parse_boolean, parse_interval_in, parse_millis,
 };
 use glib_sys::gboolean;
-use std::{
-    ffi::{c_char, c_int, c_longlong, c_uint},
-    ptr::null_mut,
-    sync::atomic::{AtomicU8, Ordering},
-};
+use std::ffi::{c_char, c_int, c_longlong, c_uint};
+use std::ptr::null_mut;
+use std::sync::atomic::{AtomicU8, Ordering};
 
 /// Size of the longest score as a string.
 pub(super) const SCORE_SIZE: usize = c"-INFINITY".count_bytes() + 1;
@@ -35,11 +30,19 @@ fn without_sign(time: &str) -> &str {
     unsigned.filter(|_| cfg!(pacemaker_3)).unwrap_or(time)
 }
 
+/// Compares two versions. Null is the lowest.
+fn compare(one: Text, other: Text) -> c_int {
+    match (one.decoded(), other.decoded()) {
+        (Some(one), Some(other)) => core_xml::compare_versions(&one, &other) as c_int,
+        (one, other) => one.is_some().cmp(&other.is_some()) as c_int,
+    }
+}
+
 /// Formats a string for free(3). Aborts if that fails, because callers do not expect null.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn crm_strdup_printf(format: *const c_char, arguments: ...) -> *mut c_char {
-    // SAFETY: as for printf(3), by the header's contract
+    // SAFETY: the header declares the format and the arguments to be those of printf(3)
     let text = unsafe { malloc_formatted(format, arguments) };
     if text.is_null() {
         std::process::abort();
@@ -50,36 +53,31 @@ unsafe extern "C-unwind" fn crm_strdup_printf(format: *const c_char, arguments: 
 /// Returns whether a text means true.
 #[entry(on_panic = 0)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_is_true(value: *const c_char) -> gboolean {
-    // SAFETY: null or a string
-    unsafe { text(value) }.is_some_and(|value| is_true(&value)).into()
+unsafe extern "C-unwind" fn crm_is_true(value: Text) -> gboolean {
+    value.decoded().is_some_and(|value| is_true(&value)).into()
 }
 
 /// Stores the boolean in a text and returns 1, or returns -1.
 #[entry(on_panic = -1)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_str_to_boolean(value: *const c_char, result: *mut c_int) -> c_int {
-    // SAFETY: null or a string
-    let Some(value) = unsafe { text(value) }.and_then(|value| parse_boolean(&value)) else { return -1 };
-    // SAFETY: null, or a place for the result
-    unsafe { set(result, value.into()) };
+unsafe extern "C-unwind" fn crm_str_to_boolean(value: Text, result: Out<c_int>) -> c_int {
+    let Some(value) = value.decoded().and_then(|value| parse_boolean(&value)) else { return -1 };
+    write_optional(result, value.into());
     1
 }
 
 /// Converts a length of time to milliseconds, or returns -1.
 #[entry(on_panic = -1)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_get_msec(input: *const c_char) -> c_longlong {
-    // SAFETY: null or a string
-    unsafe { text(input) }.and_then(|input| parse_millis(without_sign(&input))).map_or(-1, |millis| millis.max(-1))
+unsafe extern "C-unwind" fn crm_get_msec(input: Text) -> c_longlong {
+    input.decoded().and_then(|input| parse_millis(without_sign(&input))).map_or(-1, |millis| millis.max(-1))
 }
 
 /// Converts a text to a score.
 #[entry(on_panic = 0)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn char2score(score: *const c_char) -> c_int {
-    // SAFETY: null or a string
-    let score = unsafe { text(score) }.unwrap_or_default();
+unsafe extern "C-unwind" fn char2score(score: Text) -> c_int {
+    let score = score.decoded().unwrap_or_default();
     if cfg!(pacemaker_3) {
         core_cib_model::values::try_parse_score(&score).unwrap_or(0)
     } else {
@@ -101,37 +99,30 @@ unsafe extern "C-unwind" fn pcmk_readable_score(score: c_int) -> *const c_char {
 /// Returns whether a text is the highest score.
 #[entry(on_panic = false)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_str_is_infinity(score: *const c_char) -> bool {
-    // SAFETY: null or a string
-    unsafe { text(score) }.is_some_and(|score| is_infinity(&score))
+unsafe extern "C-unwind" fn pcmk_str_is_infinity(score: Text) -> bool {
+    score.decoded().is_some_and(|score| is_infinity(&score))
 }
 
 /// Returns whether a text is the lowest score.
 #[entry(on_panic = false)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_str_is_minus_infinity(score: *const c_char) -> bool {
-    // SAFETY: null or a string
-    unsafe { text(score) }.is_some_and(|score| is_minus_infinity(&score))
+unsafe extern "C-unwind" fn pcmk_str_is_minus_infinity(score: Text) -> bool {
+    score.decoded().is_some_and(|score| is_minus_infinity(&score))
 }
 
 /// Compares two versions. Null is the lowest.
 #[entry(on_panic = 0)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn compare_version(one: *const c_char, other: *const c_char) -> c_int {
-    // SAFETY: null or strings
-    match unsafe { (text(one), text(other)) } {
-        (Some(one), Some(other)) => core_xml::compare_versions(&one, &other) as c_int,
-        (one, other) => one.is_some().cmp(&other.is_some()) as c_int,
-    }
+unsafe extern "C-unwind" fn compare_version(one: Text, other: Text) -> c_int {
+    compare(one, other)
 }
 
 /// Converts an interval to milliseconds. Sets `errno`, also to 0.
 #[cfg(not(pacemaker_3))]
 #[entry(on_panic = 0)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_parse_interval_spec(input: *const c_char) -> c_uint {
-    // SAFETY: null or a string
-    let found = interval(unsafe { text(input) }.as_deref());
+unsafe extern "C-unwind" fn crm_parse_interval_spec(input: Text) -> c_uint {
+    let found = interval(input.decoded().as_deref());
     nix::errno::Errno::set_raw(if found.is_some() { 0 } else { libc::EINVAL });
     found.unwrap_or(0)
 }
@@ -147,12 +138,10 @@ unsafe extern "C-unwind" fn pcmk__add_scores(one: c_int, other: c_int) -> c_int 
 /// Converts an interval to milliseconds, and stores them.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_parse_interval_spec(input: *const c_char, result: *mut c_uint) -> c_int {
-    // SAFETY: null or a string
-    let input = unsafe { text(input) };
+unsafe extern "C-unwind" fn pcmk_parse_interval_spec(input: Text, result: Out<c_uint>) -> c_int {
+    let input = input.decoded();
     let found = interval(input.as_deref());
-    // SAFETY: null, or a place for the result
-    unsafe { set(result, found.unwrap_or(0)) };
+    write_optional(result, found.unwrap_or(0));
     if found.is_some() {
         return 0;
     }
@@ -171,12 +160,10 @@ unsafe extern "C-unwind" fn pcmk_parse_interval_spec(input: *const c_char, resul
 /// Converts a text to a score, and stores that or the default.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_parse_score(score: *const c_char, result: *mut c_int, default: c_int) -> c_int {
+unsafe extern "C-unwind" fn pcmk_parse_score(score: Text, result: Out<c_int>, default: c_int) -> c_int {
     let default = default.clamp(-core_cib_model::values::INFINITY, core_cib_model::values::INFINITY);
-    // SAFETY: null or a string
-    let found = unsafe { text(score) }.map_or(Some(default), |score| core_cib_model::values::try_parse_score(&score));
-    // SAFETY: null, or a place for the result
-    unsafe { set(result, found.unwrap_or(default)) };
+    let found = score.decoded().map_or(Some(default), |score| core_cib_model::values::try_parse_score(&score));
+    write_optional(result, found.unwrap_or(default));
     if found.is_some() { 0 } else { core_messages::results::RC_BAD_INPUT }
 }
 
@@ -184,7 +171,6 @@ unsafe extern "C-unwind" fn pcmk_parse_score(score: *const c_char, result: *mut 
 #[cfg(pacemaker_3)]
 #[entry(on_panic = 0)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk__compare_versions(one: *const c_char, other: *const c_char) -> c_int {
-    // SAFETY: null or strings
-    unsafe { compare_version(one, other) }
+unsafe extern "C-unwind" fn pcmk__compare_versions(one: Text, other: Text) -> c_int {
+    compare(one, other)
 }

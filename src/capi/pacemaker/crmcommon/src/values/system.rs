@@ -1,30 +1,21 @@
 //! Users, the host, the environment and checksums (`util.h`).
 
-use capi_ffi::{
-    entry, log,
-    pacemaker::{copy, malloc_text, results, text},
-    set,
-};
-use core_messages::{DAEMON_USER, executor::REMOTE_PORT, programs::message_name};
+use capi_ffi::pacemaker::{copy, malloc_text, results};
+use capi_ffi::{Out, Text, entry, log, write_optional};
+use core_messages::DAEMON_USER;
+use core_messages::executor::REMOTE_PORT;
+use core_messages::programs::message_name;
 use core_types::leading_integer;
 use libc::{gid_t, uid_t};
-use std::{
-    ffi::{c_char, c_int, c_void},
-    ptr::null_mut,
-};
+use std::ffi::{c_char, c_int, c_void};
+use std::ptr::null_mut;
 
 /// Stores a user's ids, and returns a legacy code.
-///
-/// # Safety
-/// The pointers are null or valid.
-unsafe fn store_ids(name: &str, user: *mut uid_t, group: *mut gid_t) -> c_int {
+fn store_ids(name: &str, user: Out<uid_t>, group: Out<gid_t>) -> c_int {
     match sys_os::user_ids(name).and_then(|ids| ids.ok_or(nix::errno::Errno::EINVAL)) {
         Ok(ids) => {
-            // SAFETY: the caller's contract, passed on
-            unsafe {
-                set(user, ids.0);
-                set(group, ids.1);
-            }
+            write_optional(user, ids.0);
+            write_optional(group, ids.1);
             0
         }
         Err(errno) => {
@@ -37,25 +28,22 @@ unsafe fn store_ids(name: &str, user: *mut uid_t, group: *mut gid_t) -> c_int {
 /// Stores a user's ids.
 #[entry(on_panic = -libc::EINVAL)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_user_lookup(name: *const c_char, user: *mut uid_t, group: *mut gid_t) -> c_int {
-    // SAFETY: null or a string, and null or places for the results
-    unsafe { store_ids(&text(name).unwrap_or_default(), user, group) }
+unsafe extern "C-unwind" fn crm_user_lookup(name: Text, user: Out<uid_t>, group: Out<gid_t>) -> c_int {
+    store_ids(&name.decoded().unwrap_or_default(), user, group)
 }
 
 /// Stores the ids of the cluster's user.
 #[entry(on_panic = -libc::EINVAL)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_daemon_user(user: *mut uid_t, group: *mut gid_t) -> c_int {
-    // SAFETY: null, or places for the results
-    unsafe { store_ids(DAEMON_USER, user, group) }
+unsafe extern "C-unwind" fn pcmk_daemon_user(user: Out<uid_t>, group: Out<gid_t>) -> c_int {
+    store_ids(DAEMON_USER, user, group)
 }
 
 /// Returns whether a name is that of a daemon.
 #[entry(on_panic = false)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_is_daemon_name(name: *const c_char) -> bool {
-    // SAFETY: null or a string
-    let given = unsafe { text(name) }.unwrap_or_default();
+unsafe extern "C-unwind" fn crm_is_daemon_name(name: Text) -> bool {
+    let given = name.decoded().unwrap_or_default();
     let name = message_name(&given);
     matches!(name, "attrd" | "cib" | "crmd" | "dc" | "lrmd" | "pacemakerd" | "stonith-ng" | "stonithd" | "tengine")
         || (cfg!(pacemaker_3) && matches!(name, "pengine" | "pacemaker-remoted"))
@@ -64,9 +52,8 @@ unsafe extern "C-unwind" fn crm_is_daemon_name(name: *const c_char) -> bool {
 /// Returns the name of the attribute with a resource's promotion score for free(3), or null.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_promotion_score_name(resource: *const c_char) -> *mut c_char {
-    // SAFETY: null or a string
-    let mut resources = unsafe { text(resource) }.into_iter().chain(sys_os::variable("OCF_RESOURCE_INSTANCE"));
+unsafe extern "C-unwind" fn pcmk_promotion_score_name(resource: Text) -> *mut c_char {
+    let mut resources = resource.owned().into_iter().chain(sys_os::variable("OCF_RESOURCE_INSTANCE"));
     let resource = resources.find(|resource| !resource.is_empty() || !cfg!(pacemaker_3));
     resource.map_or(null_mut(), |resource| malloc_text(&core_cib_model::values::promotion_attribute(&resource)))
 }
@@ -91,12 +78,12 @@ unsafe extern "C-unwind" fn crm_default_remote_port() -> c_int {
 /// Returns the MD5 checksum of a string for free(3).
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_md5sum(content: *const c_char) -> *mut c_char {
-    let content = match content.is_null() {
-        true if cfg!(pacemaker_3) => return null_mut(),
-        true => c"".as_ptr(),
-        false => content,
-    };
+unsafe extern "C-unwind" fn crm_md5sum(content: Text) -> *mut c_char {
+    if cfg!(pacemaker_3) && content.get().is_none() {
+        return null_mut();
+    }
+
+    let content = content.get().unwrap_or_default().as_ptr();
     // SAFETY: g_compute_checksum_for_string(): a string; returns null or a string for g_free()
     unsafe {
         let sum = glib_sys::g_compute_checksum_for_string(glib_sys::G_CHECKSUM_MD5, content, -1);

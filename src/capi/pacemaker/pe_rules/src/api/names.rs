@@ -1,15 +1,12 @@
 //! The names of tasks, roles, reactions and options, which only pacemaker 2.1 has here (crm/pengine/common.h).
-//!
-//! # Safety
-//! Each pointer is null or as the header describes it.
 
-use capi_ffi::entry;
-use capi_ffi::pacemaker::{log_line_of, text};
+use capi_ffi::pacemaker::{Table, log_line_of};
+use capi_ffi::{Text, entry};
 use capi_scheduling::names::{reaction_name, task_name, task_number};
-use capi_scheduling::{insert_text, lasting_text, look_up, role_of};
+use capi_scheduling::{lasting_text, role_of};
 use core_status::{Role, find_option};
 use core_types::Level;
-use glib_sys::{GFALSE, GHashTable, gboolean};
+use glib_sys::{GFALSE, gboolean};
 use std::ffi::{c_char, c_uint};
 use std::ptr::null;
 
@@ -36,9 +33,8 @@ unsafe extern "C-unwind" fn task2text(task: c_uint) -> *const c_char {
 /// Returns the task with a name, or `no_action`. Ignores case.
 #[entry(on_panic = 0)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn text2task(name: *const c_char) -> c_uint {
-    // SAFETY: the module's contract
-    task_number(&unsafe { text(name) }.unwrap_or_default())
+unsafe extern "C-unwind" fn text2task(name: Text) -> c_uint {
+    task_number(&name.decoded().unwrap_or_default())
 }
 
 /// Returns the name of a role.
@@ -51,9 +47,8 @@ unsafe extern "C-unwind" fn role2text(role: c_uint) -> *const c_char {
 /// Returns the role with a name. Logs an invalid one.
 #[entry(on_panic = 0)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn text2role(name: *const c_char) -> c_uint {
-    // SAFETY: the module's contract
-    let name = unsafe { text(name) }.unwrap_or_default();
+unsafe extern "C-unwind" fn text2role(name: Text) -> c_uint {
+    let name = name.decoded().unwrap_or_default();
     let role = Role::parse(&name);
     if role.is_none() {
         log_error("text2role", &format!("Unknown role: {name}"));
@@ -72,27 +67,22 @@ unsafe extern "C-unwind" fn fail2text(reaction: c_uint) -> *const c_char {
 /// an option that the scheduler does not know.
 #[entry(on_panic = null())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pe_pref(options: *mut GHashTable, name: *const c_char) -> *const c_char {
-    // SAFETY: the module's contract
-    let name = unsafe { text(name) }.unwrap_or_default();
+unsafe extern "C-unwind" fn pe_pref(options: Table, name: Text) -> *const c_char {
+    let name = name.owned().unwrap_or_default();
     let Some(option) = find_option(pacemaker_client::nearest_release(), &name) else {
         log_error("pe_pref", &format!("The scheduler has no option '{name}'"));
         return null();
     };
-    // SAFETY: null or a table of strings, by the module's contract
-    let value: *const c_char = unsafe { look_up(options, option.name) };
-    // SAFETY: null or one of these strings
-    match unsafe { text(value) } {
-        Some(text) if option.accepts(&text) => return value,
+
+    match options.value(option.name) {
+        Some(text) if option.accepts(&text) => return options.value_ptr(option.name),
         Some(text) => log_error(
             "pe_pref",
             &format!("Using default value for cluster option '{name}' because '{text}' is invalid"),
         ),
         None => {}
     }
-    if !options.is_null() {
-        // SAFETY: the module's contract
-        unsafe { insert_text(options, option.name, option.default) };
-    }
+
+    options.replace(option.name, option.default);
     lasting_text(option.default)
 }

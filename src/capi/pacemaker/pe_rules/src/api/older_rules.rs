@@ -1,18 +1,15 @@
 //! The functions for rules that only pacemaker 2.1 has. Most differ only in how they get their data.
-//!
-//! # Safety
-//! Each pointer is null or as crm/pengine/rules.h describes it. Tables have strings.
 
-use super::rules::{matches, pe_unpack_nvpairs, test};
+use super::rules::{matches, sets_in, test};
 use super::subject::{LocationData, PatternMatch, RuleData};
-use capi_ffi::entry;
-use capi_ffi::pacemaker::{malloc_text, text};
-use capi_scheduling::{Fragment, Time};
-use core_cib_model::rules::{Context, expand_captures};
-use glib_sys::{GFALSE, GHashTable, gboolean};
+use capi_ffi::pacemaker::{Table, malloc_text};
+use capi_ffi::{In, Text, entry};
+use capi_scheduling::Time;
+use core_cib_model::rules::expand_captures;
+use glib_sys::{GFALSE, gboolean};
 use std::ffi::{c_char, c_uint};
-use std::ptr::{null, null_mut};
-use sys_xml::node::{self, XmlNode};
+use std::ptr::null_mut;
+use sys_xml::live::Node;
 
 /// `enum expression_type`.
 #[repr(C)]
@@ -29,17 +26,28 @@ pub(crate) enum ExpressionType {
 }
 
 /// Returns the data of a location constraint that only has captures.
-fn only_captures(pattern: *const PatternMatch) -> LocationData {
-    LocationData { pattern, parameters: null_mut(), meta: null_mut() }
+fn only_captures<'a>(pattern: In<'a, PatternMatch<'a>>) -> LocationData<'a> {
+    LocationData { pattern, ..LocationData::default() }
+}
+
+/// Returns whether an element has no rule, or one that is true.
+fn is_in_effect(block: Option<Node>, data: In<RuleData>, next_change: In<Time>) -> gboolean {
+    let result = test(block, data, next_change, |context, block| context.is_in_effect(&block.document, block.element));
+    result.unwrap_or(true).into()
+}
+
+/// Returns whether a part of a rule is true.
+fn matches_part(part: Option<Node>, data: In<RuleData>, next_change: In<Time>) -> gboolean {
+    let result = test(part, data, next_change, |context, part| context.matches_part(&part.document, part.element));
+    result.unwrap_or(false).into()
 }
 
 /// Returns the kind of a part of a rule.
 #[entry(on_panic = ExpressionType::Unknown)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn find_expression_type(part: *const XmlNode) -> ExpressionType {
-    // SAFETY: the module's contract
-    let (name, attribute) = unsafe { (node::name(part), node::attribute(part, "attribute")) };
-    match (&*name, attribute.as_deref()) {
+unsafe extern "C-unwind" fn find_expression_type(part: Option<Node>) -> ExpressionType {
+    let Some(part) = part.and_then(Node::read_attributes) else { return ExpressionType::Unknown };
+    match (part.name(part.root()).unwrap_or_default(), part.attribute(part.root(), "attribute")) {
         ("rule", _) => ExpressionType::Rule,
         ("date_expression", _) => ExpressionType::Time,
         ("rsc_expression", _) => ExpressionType::Agent,
@@ -54,93 +62,72 @@ unsafe extern "C-unwind" fn find_expression_type(part: *const XmlNode) -> Expres
 /// Returns whether an element has no rule, or one that is true.
 #[entry(on_panic = GFALSE)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pe_eval_rules(
-    block: *const XmlNode,
-    data: *const RuleData,
-    next_change: *mut Time,
-) -> gboolean {
-    let holds = |context: &Context<'_>, block: &Fragment| context.is_in_effect(&block.document, block.element);
-    // SAFETY: the module's contract
-    unsafe { test(block, data, next_change, holds) }.unwrap_or(true).into()
+unsafe extern "C-unwind" fn pe_eval_rules(block: Option<Node>, data: In<RuleData>, next_change: In<Time>) -> gboolean {
+    is_in_effect(block, data, next_change)
 }
 
 /// Returns whether a rule is true.
 #[entry(on_panic = GFALSE)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pe_eval_expr(
-    rule: *const XmlNode,
-    data: *const RuleData,
-    next_change: *mut Time,
-) -> gboolean {
-    // SAFETY: the module's contract
-    unsafe { matches(rule, data, next_change) }
+unsafe extern "C-unwind" fn pe_eval_expr(rule: Option<Node>, data: In<RuleData>, next_change: In<Time>) -> gboolean {
+    matches(rule, data, next_change)
 }
 
 /// Returns whether a part of a rule is true.
 #[entry(on_panic = GFALSE)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pe_eval_subexpr(
-    part: *const XmlNode,
-    data: *const RuleData,
-    next_change: *mut Time,
-) -> gboolean {
-    let holds = |context: &Context<'_>, part: &Fragment| context.matches_part(&part.document, part.element);
-    // SAFETY: the module's contract
-    unsafe { test(part, data, next_change, holds) }.unwrap_or(false).into()
+unsafe extern "C-unwind" fn pe_eval_subexpr(part: Option<Node>, data: In<RuleData>, next_change: In<Time>) -> gboolean {
+    matches_part(part, data, next_change)
 }
 
 /// Does what [`pe_eval_rules`] does.
 #[entry(on_panic = GFALSE)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pe_evaluate_rules(
-    block: *const XmlNode,
-    node: *mut GHashTable,
-    now: *const Time,
-    next_change: *mut Time,
+    block: Option<Node>,
+    node: Table,
+    now: In<Time>,
+    next_change: In<Time>,
 ) -> gboolean {
-    // SAFETY: the module's contract
-    unsafe { pe_eval_rules(block, &RuleData::new(node, now), next_change) }
+    is_in_effect(block, Some(&RuleData::new(node, now)), next_change)
 }
 
 /// Does what [`pe_eval_expr`] does.
 #[entry(on_panic = GFALSE)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pe_test_rule(
-    rule: *const XmlNode,
-    node: *mut GHashTable,
+    rule: Option<Node>,
+    node: Table,
     role: c_uint,
-    now: *const Time,
-    next_change: *mut Time,
-    location: *const LocationData,
+    now: In<Time>,
+    next_change: In<Time>,
+    location: In<LocationData>,
 ) -> gboolean {
-    // SAFETY: the module's contract
-    unsafe { pe_eval_expr(rule, &RuleData { role, location, ..RuleData::new(node, now) }, next_change) }
+    matches(rule, Some(&RuleData { role, location, ..RuleData::new(node, now) }), next_change)
 }
 
 /// Does what [`pe_eval_subexpr`] does.
 #[entry(on_panic = GFALSE)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pe_test_expression(
-    part: *const XmlNode,
-    node: *mut GHashTable,
+    part: Option<Node>,
+    node: Table,
     role: c_uint,
-    now: *const Time,
-    next_change: *mut Time,
-    location: *const LocationData,
+    now: In<Time>,
+    next_change: In<Time>,
+    location: In<LocationData>,
 ) -> gboolean {
-    // SAFETY: the module's contract
-    unsafe { pe_eval_subexpr(part, &RuleData { role, location, ..RuleData::new(node, now) }, next_change) }
+    matches_part(part, Some(&RuleData { role, location, ..RuleData::new(node, now) }), next_change)
 }
 
 /// Replaces `%0` to `%9` by captured texts. The caller frees the result. Returns null without a text or a match.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pe_expand_re_matches(template: *const c_char, pattern: *const PatternMatch) -> *mut c_char {
-    // SAFETY: the module's contract
-    let (template, captures) = unsafe { (text(template), pattern.as_ref().map(|pattern| pattern.captures())) };
-    let (Some(template), Some(captures)) = (template.filter(|text| !text.is_empty()), captures) else {
-        return null_mut();
-    };
+unsafe extern "C-unwind" fn pe_expand_re_matches(template: Text, pattern: In<PatternMatch>) -> *mut c_char {
+    let template = template.decoded().filter(|text| !text.is_empty());
+    let (Some(template), Some(pattern)) = (template, pattern) else { return null_mut() };
+
+    let captures = pattern.captures();
     let captures: Vec<Option<&str>> = captures.iter().map(Option::as_deref).collect();
     malloc_text(&expand_captures(&template, &captures).unwrap_or_default())
 }
@@ -148,93 +135,85 @@ unsafe extern "C-unwind" fn pe_expand_re_matches(template: *const c_char, patter
 /// A deprecated form of [`pe_evaluate_rules`].
 #[entry(on_panic = GFALSE)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn test_ruleset(block: *const XmlNode, node: *mut GHashTable, now: *const Time) -> gboolean {
-    // SAFETY: the module's contract
-    unsafe { pe_evaluate_rules(block, node, now, null_mut()) }
+unsafe extern "C-unwind" fn test_ruleset(block: Option<Node>, node: Table, now: In<Time>) -> gboolean {
+    is_in_effect(block, Some(&RuleData::new(node, now)), None)
 }
 
 /// A deprecated form of [`pe_test_rule`].
 #[entry(on_panic = GFALSE)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pe_test_rule_re(
-    rule: *const XmlNode,
-    node: *mut GHashTable,
+    rule: Option<Node>,
+    node: Table,
     role: c_uint,
-    now: *const Time,
-    pattern: *const PatternMatch,
+    now: In<Time>,
+    pattern: In<PatternMatch>,
 ) -> gboolean {
-    // SAFETY: the module's contract
-    unsafe { pe_test_rule(rule, node, role, now, null_mut(), &only_captures(pattern)) }
+    let location = only_captures(pattern);
+    matches(rule, Some(&RuleData { role, location: Some(&location), ..RuleData::new(node, now) }), None)
 }
 
 /// A deprecated form of [`pe_test_rule`].
 #[entry(on_panic = GFALSE)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pe_test_rule_full(
-    rule: *const XmlNode,
-    node: *mut GHashTable,
+    rule: Option<Node>,
+    node: Table,
     role: c_uint,
-    now: *const Time,
-    location: *const LocationData,
+    now: In<Time>,
+    location: In<LocationData>,
 ) -> gboolean {
-    // SAFETY: the module's contract
-    unsafe { pe_test_rule(rule, node, role, now, null_mut(), location) }
+    matches(rule, Some(&RuleData { role, location, ..RuleData::new(node, now) }), None)
 }
 
 /// A deprecated form of [`pe_test_expression`].
 #[entry(on_panic = GFALSE)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn test_expression(
-    part: *const XmlNode,
-    node: *mut GHashTable,
-    role: c_uint,
-    now: *const Time,
-) -> gboolean {
-    // SAFETY: the module's contract
-    unsafe { pe_test_expression(part, node, role, now, null_mut(), null()) }
+unsafe extern "C-unwind" fn test_expression(part: Option<Node>, node: Table, role: c_uint, now: In<Time>) -> gboolean {
+    matches_part(part, Some(&RuleData { role, ..RuleData::new(node, now) }), None)
 }
 
 /// A deprecated form of [`pe_test_expression`].
 #[entry(on_panic = GFALSE)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pe_test_expression_re(
-    part: *const XmlNode,
-    node: *mut GHashTable,
+    part: Option<Node>,
+    node: Table,
     role: c_uint,
-    now: *const Time,
-    pattern: *const PatternMatch,
+    now: In<Time>,
+    pattern: In<PatternMatch>,
 ) -> gboolean {
-    // SAFETY: the module's contract
-    unsafe { pe_test_expression(part, node, role, now, null_mut(), &only_captures(pattern)) }
+    let location = only_captures(pattern);
+    matches_part(part, Some(&RuleData { role, location: Some(&location), ..RuleData::new(node, now) }), None)
 }
 
 /// A deprecated form of [`pe_test_expression`].
 #[entry(on_panic = GFALSE)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pe_test_expression_full(
-    part: *const XmlNode,
-    node: *mut GHashTable,
+    part: Option<Node>,
+    node: Table,
     role: c_uint,
-    now: *const Time,
-    location: *const LocationData,
+    now: In<Time>,
+    location: In<LocationData>,
 ) -> gboolean {
-    // SAFETY: the module's contract
-    unsafe { pe_test_expression(part, node, role, now, null_mut(), location) }
+    matches_part(part, Some(&RuleData { role, location, ..RuleData::new(node, now) }), None)
 }
 
-/// A deprecated form of [`pe_unpack_nvpairs`].
+/// A deprecated form of `pe_unpack_nvpairs()`.
 #[entry]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn unpack_instance_attributes(
-    top: *const XmlNode,
-    parent: *const XmlNode,
-    set_name: *const c_char,
-    node: *mut GHashTable,
-    table: *mut GHashTable,
-    first: *const c_char,
+    top: Option<Node>,
+    parent: Option<Node>,
+    set_name: Text,
+    node: Table,
+    table: Table,
+    first: Text,
     overwrite: gboolean,
-    now: *const Time,
+    now: In<Time>,
 ) {
-    // SAFETY: the module's contract
-    unsafe { pe_unpack_nvpairs(top, parent, set_name, node, table, first, overwrite, now, null_mut()) };
+    if let Some(sets) = sets_in(top, parent, set_name, first, overwrite) {
+        sets.merge_into(table, &RuleData::read(Some(&RuleData::new(node, now))), None);
+    }
 }

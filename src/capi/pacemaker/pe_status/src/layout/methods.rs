@@ -1,17 +1,14 @@
 //! The methods of resources (`resource_class_functions`). All kinds have the same ones, which ask the resource's status.
-//!
-//! # Safety
-//! Resources and nodes are null or from a working set that was not reset since. Other pointers are null or as
-//! crm/pengine/pe_types.h describes them.
 
-use super::{Node, Resource, WorkingSet, clear_resource, cluster::add_counts, id_of};
+use super::cluster::add_counts;
+use super::{Node, Resource, WorkingSet, resource};
 use crate::attributes::cached_parameters;
-use crate::find::{pe_find_node_id, search_of};
+use crate::find::search_of;
 use crate::snapshot::Snapshot;
-use capi_ffi::entry;
-use capi_ffi::pacemaker::{c_text, copy, log_line_of, text};
-use capi_scheduling::{items, look_up};
-use core_status::{Details, Kind, Markup, Outline, RscId, Status, View};
+use capi_ffi::pacemaker::{List, Table, TextList, c_text, log_line_of, malloc_text};
+use capi_ffi::{In, InOut, Out, Text, entry, write_optional};
+use capi_scheduling::{Filled, find_node};
+use core_status::{Details, Kind, Markup, NodeIndex, Outline, RscId, Status, View};
 use core_types::{Change, Level};
 use glib_sys::{GFALSE, GList, GTRUE, gboolean};
 use std::ffi::{c_char, c_int, c_long, c_uint, c_void};
@@ -19,21 +16,40 @@ use std::mem::MaybeUninit;
 use std::ptr::null_mut;
 use std::sync::LazyLock;
 
+/// The resource whose method is called.
+type Rsc<'a> = In<'a, Filled<Resource>>;
+
+/// A caller's `GList *` of nodes, which a method extends.
+#[repr(transparent)]
+pub(crate) struct NodeList(*mut GList);
+
+impl NodeList {
+    /// Appends a node, unless the list has one with its id.
+    fn add_missing(&mut self, snapshot: &Snapshot, node: NodeIndex) {
+        let id = c_text(&snapshot.status[node].id);
+        // SAFETY: a list of nodes by the type's invariant, which stays one with a node of the snapshot
+        unsafe {
+            if find_node(&List::from_ptr(self.0), id.as_c_str().into(), Filled::<Node>::id).is_null() {
+                self.0 = glib_sys::g_list_append(self.0, snapshot.node(node).cast());
+            }
+        }
+    }
+}
+
 /// The beginning of `resource_object_functions_t`, which is all of it in 2.1.5.
 #[repr(C)]
 #[derive(Clone, Copy)]
 pub(crate) struct Methods {
-    unpack: unsafe extern "C-unwind" fn(*mut Resource, *mut WorkingSet) -> gboolean,
-    find_rsc: unsafe extern "C-unwind" fn(*mut Resource, *const c_char, *const Node, c_int) -> *mut Resource,
-    parameter:
-        unsafe extern "C-unwind" fn(*mut Resource, *mut Node, gboolean, *const c_char, *mut WorkingSet) -> *mut c_char,
-    print: unsafe extern "C-unwind" fn(*mut Resource, *const c_char, c_long, *mut c_void),
-    active: unsafe extern "C-unwind" fn(*mut Resource, gboolean) -> gboolean,
-    state: unsafe extern "C-unwind" fn(*const Resource, gboolean) -> c_uint,
-    location: unsafe extern "C-unwind" fn(*const Resource, *mut *mut GList, c_int) -> *mut Node,
-    free: unsafe extern "C-unwind" fn(*mut Resource),
-    count: unsafe extern "C-unwind" fn(*mut Resource),
-    is_filtered: unsafe extern "C-unwind" fn(*mut Resource, *mut GList, gboolean) -> gboolean,
+    unpack: unsafe extern "C-unwind" fn(Rsc, *mut WorkingSet) -> gboolean,
+    find_rsc: unsafe extern "C-unwind" fn(Rsc, Text, In<Filled<Node>>, c_int) -> *mut Resource,
+    parameter: unsafe extern "C-unwind" fn(Rsc, In<Filled<Node>>, gboolean, Text, *mut WorkingSet) -> *mut c_char,
+    print: unsafe extern "C-unwind" fn(Rsc, Text, c_long, *mut c_void),
+    active: unsafe extern "C-unwind" fn(Rsc, gboolean) -> gboolean,
+    state: unsafe extern "C-unwind" fn(Rsc, gboolean) -> c_uint,
+    location: unsafe extern "C-unwind" fn(Rsc, InOut<NodeList>, c_int) -> *mut Node,
+    free: unsafe extern "C-unwind" fn(Rsc),
+    count: unsafe extern "C-unwind" fn(Rsc),
+    is_filtered: unsafe extern "C-unwind" fn(Rsc, TextList, gboolean) -> gboolean,
 }
 
 /// `resource_object_functions_t` with the methods of 2.1.6 and 2.1.7.
@@ -41,8 +57,8 @@ pub(crate) struct Methods {
 #[derive(Clone, Copy)]
 pub(crate) struct AllMethods {
     first: Methods,
-    active_node: unsafe extern "C-unwind" fn(*const Resource, *mut c_uint, *mut c_uint) -> *mut Node,
-    max_per_node: unsafe extern "C-unwind" fn(*const Resource) -> c_uint,
+    active_node: unsafe extern "C-unwind" fn(Rsc, Out<c_uint>, Out<c_uint>) -> *mut Node,
+    max_per_node: unsafe extern "C-unwind" fn(Rsc) -> c_uint,
 }
 
 const FIRST: Methods =
@@ -119,26 +135,19 @@ fn describe(status: &Status, rsc: RscId, options: c_long) -> String {
 
 /// Returns whether a resource is valid. `cluster_status()` has read it with all its parts, so nothing is left to do.
 #[entry(on_panic = GFALSE)]
-unsafe extern "C-unwind" fn unpack(rsc: *mut Resource, _set: *mut WorkingSet) -> gboolean {
-    // SAFETY: the module's contract
-    unsafe { Snapshot::of(rsc) }.is_some().into()
+unsafe extern "C-unwind" fn unpack(rsc: Rsc, _set: *mut WorkingSet) -> gboolean {
+    rsc.and_then(Snapshot::of).is_some().into()
 }
 
 /// Finds a resource in the tree below `top`. With a node, it must be active there, or nowhere, as the flags say.
 #[entry(on_panic = null_mut())]
-unsafe extern "C-unwind" fn find_rsc(
-    top: *mut Resource,
-    name: *const c_char,
-    node: *const Node,
-    flags: c_int,
-) -> *mut Resource {
+unsafe extern "C-unwind" fn find_rsc(top: Rsc, name: Text, node: In<Filled<Node>>, flags: c_int) -> *mut Resource {
     let flags = flags.cast_unsigned();
-    // SAFETY: the module's contract
-    let Some(((snapshot, top), name)) = (unsafe { Snapshot::of(top).zip(text(name)) }) else { return null_mut() };
-    // SAFETY: the same
-    let wanted = unsafe { snapshot.id_of(node) };
+    let (Some((snapshot, top)), Some(name)) = (top.and_then(Snapshot::of), name.decoded()) else { return null_mut() };
+
+    let wanted = snapshot.id_of(node);
     let is_in_place = |rsc: RscId| match &snapshot.status[rsc].running_on[..] {
-        _ if node.is_null() => true,
+        _ if node.is_none() => true,
         [] => flags & FIND_INACTIVE != 0,
         nodes => flags & FIND_CURRENT != 0 && wanted.is_some_and(|wanted| nodes.contains(&wanted)),
     };
@@ -148,27 +157,31 @@ unsafe extern "C-unwind" fn find_rsc(
 /// Returns a copy of a parameter on a node, else of a meta-attribute, or null.
 #[entry(on_panic = null_mut())]
 unsafe extern "C-unwind" fn parameter(
-    rsc: *mut Resource,
-    node: *mut Node,
+    rsc: Rsc,
+    node: In<Filled<Node>>,
     _create: gboolean,
-    name: *const c_char,
+    name: Text,
     _set: *mut WorkingSet,
 ) -> *mut c_char {
-    // SAFETY: the module's contract; both tables have strings
-    unsafe {
-        let Some(((snapshot, id), name)) = Snapshot::of(rsc).zip(text(name)) else { return null_mut() };
-        let value: *const c_char = look_up(cached_parameters(snapshot, id, snapshot.id_of(node)), &name);
-        copy(if value.is_null() { look_up((*rsc).meta, &name) } else { value })
-    }
+    let (Some(rsc), Some(name)) = (rsc, name.decoded()) else { return null_mut() };
+    let Some((snapshot, id)) = Snapshot::of(rsc) else { return null_mut() };
+
+    let meta = rsc.get(|fields| fields.meta.as_table().as_ptr());
+    // SAFETY: null, or the resource's table of strings, which stays until the resource is freed
+    let meta = unsafe { Table::from_ptr(meta) };
+    let value = cached_parameters(snapshot, id, snapshot.id_of(node)).value(&name).or_else(|| meta.value(&name));
+    value.as_deref().map_or(null_mut(), malloc_text)
 }
 
 /// Writes a resource's state to a stream, or logs it at a level. Each line begins with `prefix`.
 #[entry]
-unsafe extern "C-unwind" fn print(rsc: *mut Resource, prefix: *const c_char, options: c_long, target: *mut c_void) {
-    // SAFETY: the module's contract
-    let (found, prefix) = unsafe { (Snapshot::of(rsc), text(prefix)) };
-    let Some((snapshot, rsc)) = found.filter(|_| !target.is_null()) else { return };
-    let prefix = prefix.unwrap_or_else(|| " ".to_owned());
+unsafe extern "C-unwind" fn print(rsc: Rsc, prefix: Text, options: c_long, target: *mut c_void) {
+    let Some((snapshot, rsc)) = rsc.and_then(Snapshot::of) else { return };
+    if target.is_null() {
+        return;
+    }
+
+    let prefix = prefix.decoded().unwrap_or_else(|| " ".into());
     let description = describe(&snapshot.status, rsc, options);
     let lines: Vec<String> = description.lines().map(|line| format!("{prefix}{line}")).collect();
     if options & (PRINT_HTML | PRINT_TEXT | PRINT_XML) != 0 {
@@ -176,7 +189,7 @@ unsafe extern "C-unwind" fn print(rsc: *mut Resource, prefix: *const c_char, opt
         // SAFETY: fputs(3): a string, and a stream for these options
         unsafe { libc::fputs(c_text(&(lines.join("\n") + end)).as_ptr(), target.cast()) };
     } else if options & PRINT_LOG != 0 {
-        // SAFETY: an int for this option
+        // SAFETY: with this option, the target is an int
         let priority = unsafe { target.cast::<c_int>().read() };
         let level = LEVELS.into_iter().find(|level| *level as c_int == priority).unwrap_or(Level::Trace);
         lines.iter().for_each(|line| log_line_of(level, "common_print", c"native.c", line));
@@ -185,72 +198,61 @@ unsafe extern "C-unwind" fn print(rsc: *mut Resource, prefix: *const c_char, opt
 
 /// Returns whether any part of a resource is active, or every part.
 #[entry(on_panic = GFALSE)]
-unsafe extern "C-unwind" fn active(rsc: *mut Resource, all: gboolean) -> gboolean {
-    // SAFETY: the module's contract
-    unsafe { Snapshot::of(rsc) }.is_some_and(|(snapshot, rsc)| snapshot.status.is_active(rsc, all != GFALSE)).into()
+unsafe extern "C-unwind" fn active(rsc: Rsc, all: gboolean) -> gboolean {
+    rsc.and_then(Snapshot::of).is_some_and(|(snapshot, rsc)| snapshot.status.is_active(rsc, all != GFALSE)).into()
 }
 
 /// Returns a resource's current or next role.
 #[entry(on_panic = 0)]
-pub(crate) unsafe extern "C-unwind" fn state(rsc: *const Resource, is_current: gboolean) -> c_uint {
-    // SAFETY: the module's contract
-    unsafe { Snapshot::of(rsc) }
+pub(crate) unsafe extern "C-unwind" fn state(rsc: Rsc, is_current: gboolean) -> c_uint {
+    rsc.and_then(Snapshot::of)
         .map_or(0, |(snapshot, rsc)| snapshot.status.resources.role(rsc, is_current != GFALSE) as c_uint)
 }
 
 /// Finds the nodes to which a resource is assigned (0), where it is active (1), or also pending (2). Appends those to a list
 /// that it lacks. Returns the node if there is only one.
 #[entry(on_panic = null_mut())]
-unsafe extern "C-unwind" fn location(rsc: *const Resource, list: *mut *mut GList, kind: c_int) -> *mut Node {
-    // SAFETY: the module's contract
-    let Some((snapshot, rsc)) = (unsafe { Snapshot::of(rsc) }) else { return null_mut() };
+unsafe extern "C-unwind" fn location(rsc: Rsc, list: InOut<NodeList>, kind: c_int) -> *mut Node {
+    let Some((snapshot, rsc)) = rsc.and_then(Snapshot::of) else { return null_mut() };
     let resources = &snapshot.status.resources;
     let nodes = match kind {
         0 => resources.assigned_nodes(rsc),
         2 => resources.active_or_pending_nodes(rsc),
         _ => resources.active_nodes(rsc),
     };
-    for node in nodes.iter().map(|node| snapshot.node(*node)) {
-        // SAFETY: null or the address of a list of nodes by the module's contract, and a node of the snapshot
-        unsafe {
-            if !list.is_null() && pe_find_node_id(*list, id_of(&*node)).is_null() {
-                *list = glib_sys::g_list_append(*list, node.cast());
-            }
-        }
+
+    if let Some(list) = list {
+        nodes.iter().for_each(|node| list.add_missing(snapshot, *node));
     }
     if let [only] = nodes[..] { snapshot.node(only) } else { null_mut() }
 }
 
 /// Frees what a resource and its parts own. Their structures go with the working set.
 #[entry]
-pub(crate) unsafe extern "C-unwind" fn free(rsc: *mut Resource) {
-    // SAFETY: the module's contract; the caller no longer uses the resource
-    unsafe {
-        if let Some((snapshot, rsc)) = Snapshot::of(rsc) {
-            snapshot.status.resources.visit_tree(rsc, &mut |part| clear_resource(snapshot.resource(part)));
-        }
-    }
+pub(crate) unsafe extern "C-unwind" fn free(rsc: Rsc) {
+    let Some((snapshot, rsc)) = rsc.and_then(Snapshot::of) else { return };
+
+    // SAFETY: structures of the snapshot, to which no other reference exists; the caller gives up their values
+    snapshot.status.resources.visit_tree(rsc, &mut |part| resource::clear(unsafe { &mut *snapshot.slot(part) }));
 }
 
 /// Adds the primitives in a resource to the counts of its working set.
 #[entry]
-pub(crate) unsafe extern "C-unwind" fn count(rsc: *mut Resource) {
-    // SAFETY: the module's contract; `cluster` is the resource's working set
-    unsafe {
-        if let Some((snapshot, id)) = Snapshot::of(rsc) {
-            add_counts(&mut *(*rsc).cluster, snapshot.status.counts_in(&[id]));
-        }
-    }
+pub(crate) unsafe extern "C-unwind" fn count(rsc: Rsc) {
+    let Some(rsc) = rsc else { return };
+    let Some((snapshot, id)) = Snapshot::of(rsc) else { return };
+
+    // SAFETY: the working set of a snapshot's resource, which only this thread uses
+    let set = unsafe { &mut *rsc.get(|fields| fields.cluster) };
+    add_counts(set, snapshot.status.counts_in(&[id]));
 }
 
 /// Returns whether a list of ids has neither `*`, nor the resource, nor a part of it. With `checks_parent`, what contains the
 /// resource counts, too.
 #[entry(on_panic = GTRUE)]
-unsafe extern "C-unwind" fn is_filtered(rsc: *mut Resource, ids: *mut GList, checks_parent: gboolean) -> gboolean {
-    // SAFETY: the module's contract
-    let Some((Snapshot { status, .. }, rsc)) = (unsafe { Snapshot::of(rsc) }) else { return GTRUE };
-    // SAFETY: the same
-    let ids: Vec<String> = unsafe { items(ids).filter_map(|id| text(id)) }.collect();
+unsafe extern "C-unwind" fn is_filtered(rsc: Rsc, ids: TextList, checks_parent: gboolean) -> gboolean {
+    let Some((Snapshot { status, .. }, rsc)) = rsc.and_then(Snapshot::of) else { return GTRUE };
+    let ids = ids.texts();
     let resources = ids.iter().all(|id| id != "*").then_some(&ids[..]);
     let view = View { resources, ..View::new(status, Details::empty()) };
     let is_in_wanted = match status[rsc].kind {
@@ -265,23 +267,19 @@ unsafe extern "C-unwind" fn is_filtered(rsc: *mut Resource, ids: *mut GList, che
 /// Returns the node that counts as a resource's current one, or null. Stores the numbers of all nodes on which it is active, and of
 /// the clean ones. For a bundle, only the containers count.
 #[entry(on_panic = null_mut())]
-unsafe extern "C-unwind" fn active_node(rsc: *const Resource, all: *mut c_uint, clean: *mut c_uint) -> *mut Node {
-    // SAFETY: the module's contract
-    let found = unsafe { Snapshot::of(rsc) }.map(|(snapshot, rsc)| (snapshot, snapshot.status.summarize_hosts(rsc)));
+unsafe extern "C-unwind" fn active_node(rsc: Rsc, all: Out<c_uint>, clean: Out<c_uint>) -> *mut Node {
+    let found = rsc.and_then(Snapshot::of).map(|(snapshot, rsc)| (snapshot, snapshot.status.summarize_hosts(rsc)));
     let summary = found.map_or_default(|(_, summary)| summary);
-    // SAFETY: null or places for the results
-    unsafe {
-        capi_ffi::set(all, summary.all.try_into().unwrap_or(c_uint::MAX));
-        capi_ffi::set(clean, summary.clean.try_into().unwrap_or(c_uint::MAX));
-    }
+
+    write_optional(all, summary.all.try_into().unwrap_or(c_uint::MAX));
+    write_optional(clean, summary.clean.try_into().unwrap_or(c_uint::MAX));
     found.map_or(null_mut(), |(snapshot, _)| snapshot.node(summary.node))
 }
 
 /// Returns how many instances or replicas of a resource may run on one node.
 #[entry(on_panic = 0)]
-unsafe extern "C-unwind" fn max_per_node(rsc: *const Resource) -> c_uint {
-    // SAFETY: the module's contract
-    let Some((snapshot, rsc)) = (unsafe { Snapshot::of(rsc) }) else { return 0 };
+unsafe extern "C-unwind" fn max_per_node(rsc: Rsc) -> c_uint {
+    let Some((snapshot, rsc)) = rsc.and_then(Snapshot::of) else { return 0 };
     match &snapshot.status[rsc].kind {
         Kind::Clone(clone) => clone.node_max,
         Kind::Bundle(bundle) => bundle.per_host,

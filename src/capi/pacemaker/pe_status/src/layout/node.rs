@@ -1,14 +1,10 @@
-//! Fills and frees nodes.
+//! Fills nodes.
 
-use super::{Details, Node, Source, id_of, on_heap, utilization_table};
-use crate::attributes::{free_table, new_table};
+use super::{Details, Node, Source, utilization_table};
 use crate::snapshot::Snapshot;
-use capi_ffi::pacemaker::{free, malloc_text, table};
-use capi_scheduling::string_table;
+use capi_ffi::pacemaker::{Owned, OwnedList, OwnedMap, OwnedTable, OwnedText};
 use core_status::{Entry, Intent, NodeIndex, NodeKind, Standby};
-use glib_sys::{GHashTable, g_list_free};
 use std::ffi::c_int;
-use std::ptr::null_mut;
 
 /// Returns a node with a score.
 fn scored(snapshot: &Snapshot, id: NodeIndex, entry: Entry, is_fixed: bool) -> Node {
@@ -37,13 +33,9 @@ pub(super) fn with_score(snapshot: &Snapshot, id: NodeIndex, entry: Entry) -> No
 ///
 /// # Safety
 /// The details are filled, and live as long as the table.
-pub(super) unsafe fn node_table(nodes: impl Iterator<Item = Node>) -> *mut GHashTable {
-    let table = new_table(None, Some(libc::free));
-    for node in nodes {
-        // SAFETY: g_hash_table_insert(): a key that lives by the caller's contract, and a value for free(3)
-        unsafe { glib_sys::g_hash_table_insert(table, id_of(&node).cast_mut().cast(), on_heap(node).cast()) };
-    }
-    table
+pub(super) unsafe fn node_table(nodes: impl Iterator<Item = Node>) -> OwnedMap<Option<Owned<Node>>> {
+    // SAFETY: filled details have an id, which lives as long as they do
+    unsafe { OwnedMap::with_borrowed_keys(nodes.map(|node| ((*node.details).id.as_text().as_ptr(), Owned::new(node)))) }
 }
 
 /// Fills a node.
@@ -53,8 +45,8 @@ pub(super) unsafe fn node_table(nodes: impl Iterator<Item = Node>) -> *mut GHash
 pub(super) unsafe fn fill(Source { set, snapshot, .. }: Source<'_>, id: NodeIndex) {
     let node = &snapshot.status[id];
     let details = Details {
-        id: malloc_text(&node.id),
-        uname: if node.name.is_empty() { null_mut() } else { malloc_text(&node.name) },
+        id: OwnedText::new(&node.id),
+        uname: if node.name.is_empty() { OwnedText::default() } else { OwnedText::new(&node.name) },
         kind: match node.kind {
             NodeKind::Ping => 0,
             NodeKind::Member => 1,
@@ -78,33 +70,17 @@ pub(super) unsafe fn fill(Source { set, snapshot, .. }: Source<'_>, id: NodeInde
         num_resources: 0,
         remote_rsc: snapshot.resource(node.connection),
         running_rsc: snapshot.resource_list(&node.running),
-        allocated_rsc: null_mut(),
-        attrs: string_table(&node.attributes),
+        allocated_rsc: OwnedList::default(),
+        attrs: OwnedTable::with_pairs(&node.attributes),
         utilization: utilization_table(&node.utilization),
-        digest_cache: table(),
+        digest_cache: OwnedTable::with_pairs::<&str, &str>([]),
         priority: node.priority,
         data_set: set,
     };
-    // SAFETY: the caller's contract
+
+    // SAFETY: structures of the snapshot, which are empty, so that nothing refers to them yet
     unsafe {
         snapshot.details(id).write(details);
         snapshot.node(id).write(with_own_score(snapshot, id));
-    }
-}
-
-/// Frees what a node owns.
-///
-/// # Safety
-/// The node is not used any more.
-pub(crate) unsafe fn clear_node(details: &Details) {
-    // SAFETY: null, or values that the node owns
-    unsafe {
-        for table in [details.attrs, details.utilization, details.digest_cache] {
-            free_table(table.cast());
-        }
-        g_list_free(details.running_rsc);
-        g_list_free(details.allocated_rsc);
-        free(details.id);
-        free(details.uname);
     }
 }

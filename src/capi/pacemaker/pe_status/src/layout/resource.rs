@@ -1,14 +1,13 @@
-//! Fills and frees resources.
+//! Fills and clears resources.
 
 use super::node::{node_table, with_own_score, with_score};
-use super::{Resource, Slot, Source, methods, new_xml, utilization_table};
-use crate::attributes::{add_instance_meta, cached_parameters, clone_max, free_table};
-use crate::{flags, working_set::free_xml};
-use capi_ffi::pacemaker::{free, malloc_text};
-use capi_scheduling::string_table;
+use super::{Resource, Slot, Source, methods, utilization_table};
+use crate::attributes::{add_instance_meta, cached_parameters, clone_max};
+use crate::flags;
+use capi_ffi::pacemaker::{OwnedTable, OwnedText};
+use capi_scheduling::{OwnedXml, ParameterCache};
 use core_cib_model::rules::referenced;
 use core_status::{Kind, RscId, Status};
-use glib_sys::{GHashTable, g_list_free};
 use std::ffi::{c_int, c_uint};
 use std::mem::take;
 use std::ptr::{NonNull, null_mut};
@@ -19,7 +18,7 @@ struct Elements {
     /// The definition, with the template.
     whole: *mut XmlNode,
     /// Null, or `whole` if that is not in the input.
-    own: *mut XmlNode,
+    own: OwnedXml,
     /// The definition without the template. Null if there is no template.
     original: *mut XmlNode,
     /// Null or the list of operations.
@@ -36,32 +35,32 @@ impl Elements {
         if let Some(element) = element.filter(|_| with_template.is_none() && status[rsc].instance.is_none()) {
             let operations = cib.child(element, Some("operations")).and_then(|list| referenced(cib, list));
             let (whole, operations) = (source.xml(Some(element)), source.xml(operations));
-            return Elements { whole, own: null_mut(), original: null_mut(), operations };
+            return Elements { whole, own: OwnedXml::default(), original: null_mut(), operations };
         }
         let document = status.element_of(rsc);
-        let own = new_xml(&document);
+        let own = OwnedXml::new(&document);
         let list = document.child(document.root(), Some("operations"));
         let operations = match list.and_then(|list| document.attribute(list, "id-ref")) {
             Some(id) => source.xml(cib.with_id(id).iter().copied().find(|list| cib.is_named(*list, "operations"))),
             // SAFETY: null or a new element
-            None => unsafe { node::child(own, Some("operations")) }.map_or(null_mut(), NonNull::as_ptr),
+            None => unsafe { node::child(own.as_ptr(), Some("operations")) }.map_or(null_mut(), NonNull::as_ptr),
         };
-        Elements { whole: own, own, original: source.xml(with_template), operations }
+        Elements { whole: own.as_ptr(), own, original: source.xml(with_template), operations }
     }
 }
 
 /// Creates the table of a resource's meta-attributes.
-fn meta_table(status: &Status, rsc: RscId) -> *mut GHashTable {
+fn meta_table(status: &Status, rsc: RscId) -> OwnedTable {
     let shared = &status.resources.definition(rsc).meta;
     if status[rsc].instance.is_none() {
-        return string_table(shared);
+        return OwnedTable::with_pairs(shared);
     }
     let mut meta = shared.clone();
     add_instance_meta(&mut meta, status[rsc].instance, clone_max(status, rsc));
     if let Some(address) = status.resources.external_address(rsc) {
         meta.entry("external-ip".to_owned()).or_insert_with(|| address.to_owned());
     }
-    string_table(&meta)
+    OwnedTable::with_pairs(&meta)
 }
 
 /// Converts a kind to an `enum pe_obj_types`.
@@ -83,11 +82,11 @@ pub(super) unsafe fn fill(source: Source<'_>, id: RscId) {
     let (rsc, elements) = (&status[id], Elements::of(source, id));
     let known = rsc.known_on.iter().map(|node| with_own_score(snapshot, *node));
     let allowed = rsc.allowed.iter().map(|(node, entry)| with_score(snapshot, node, *entry));
-    // SAFETY: the caller's contract; a snapshot frees resources before nodes
+    // SAFETY: all nodes are filled, and a snapshot frees its resources before them
     let (known_on, allowed_nodes) = unsafe { (node_table(known), node_table(allowed)) };
     let public = Resource {
-        id: malloc_text(&rsc.id),
-        clone_name: rsc.history_name.as_deref().map_or(null_mut(), malloc_text),
+        id: OwnedText::new(&rsc.id),
+        clone_name: rsc.history_name.as_deref().map_or_default(OwnedText::new),
         xml: elements.whole,
         orig_xml: elements.original,
         ops_xml: elements.operations,
@@ -105,7 +104,7 @@ pub(super) unsafe fn fill(source: Source<'_>, id: RscId) {
         failure_timeout: rsc.failure_timeout.try_into().unwrap_or(c_int::MAX),
         migration_threshold: rsc.migration_threshold,
         remote_reconnect_ms: rsc.reconnect_interval,
-        pending_task: rsc.pending.as_ref().map_or(null_mut(), |(task, _)| malloc_text(task.name())),
+        pending_task: rsc.pending.as_ref().map_or_default(|(task, _)| OwnedText::new(task.name())),
         flags: flags::of_resource(status, id),
         is_remote_node: rsc.is_connection.into(),
         exclusive_discover: rsc.exclusive_discovery.into(),
@@ -128,45 +127,32 @@ pub(super) unsafe fn fill(source: Source<'_>, id: RscId) {
         pending_node: snapshot.node(rsc.pending.as_ref().map(|(_, node)| *node)),
         lock_node: snapshot.node(rsc.lock.map(|(node, _)| node)),
         lock_time: rsc.lock.map_or(0, |(_, time)| time),
-        parameter_cache: null_mut(),
+        parameter_cache: ParameterCache::default(),
     };
-    // SAFETY: the caller's contract; a snapshot's resources are slots
+
+    // SAFETY: a structure of the snapshot, which is empty, so that no reference to it exists
     unsafe {
-        snapshot.resource(id).cast::<Slot>().write(Slot { public, own_xml: elements.own });
-        (*snapshot.resource(id)).parameters = cached_parameters(snapshot, id, None);
+        snapshot.slot(id).write(Slot { public, own_xml: elements.own });
+        (*snapshot.resource(id)).parameters = cached_parameters(snapshot, id, None).as_ptr();
     }
 }
 
-/// Returns the address of a resource's cache of parameters.
-///
-/// # Safety
-/// The resource belongs to a living snapshot.
-pub(crate) unsafe fn parameter_cache(rsc: *mut Resource) -> *mut *mut GHashTable {
-    // SAFETY: the caller's contract
-    unsafe { &raw mut (*rsc).parameter_cache }
+/// Returns a resource's cache of parameters.
+pub(crate) fn parameter_cache(slot: &mut Slot) -> &mut ParameterCache {
+    &mut slot.public.parameter_cache
 }
 
 /// Frees what a resource owns, and sets these fields to null.
-///
-/// # Safety
-/// The resource belongs to a snapshot, and these values are not used any more.
-pub(crate) unsafe fn clear_resource(rsc: *mut Resource) {
-    // SAFETY: a snapshot's resources are slots; the fields are null or own their values
-    unsafe {
-        let Slot { public: rsc, own_xml } = &mut *rsc.cast::<Slot>();
-        for text in [&mut rsc.id, &mut rsc.clone_name, &mut rsc.pending_task] {
-            free(take(text));
-        }
-        for list in [&mut rsc.running_on, &mut rsc.children, &mut rsc.dangling_migrations, &mut rsc.fillers] {
-            g_list_free(take(list));
-        }
-        let nodes = [&mut rsc.known_on, &mut rsc.allowed_nodes];
-        for table in nodes.into_iter().chain([&mut rsc.meta, &mut rsc.utilization, &mut rsc.parameter_cache]) {
-            free_table(take(table).cast());
-        }
-        rsc.parameters = null_mut();
-        rsc.xml = null_mut();
-        rsc.ops_xml = null_mut();
-        free_xml(take(own_xml));
-    }
+pub(super) fn clear(Slot { public: rsc, own_xml }: &mut Slot) {
+    drop([&mut rsc.id, &mut rsc.clone_name, &mut rsc.pending_task].map(take));
+    drop([&mut rsc.running_on, &mut rsc.dangling_migrations].map(take));
+    drop([&mut rsc.children, &mut rsc.fillers].map(take));
+    drop([&mut rsc.known_on, &mut rsc.allowed_nodes].map(take));
+    drop([&mut rsc.meta, &mut rsc.utilization].map(take));
+
+    rsc.parameters = null_mut();
+    rsc.parameter_cache = ParameterCache::default();
+    rsc.xml = null_mut();
+    rsc.ops_xml = null_mut();
+    *own_xml = OwnedXml::default();
 }

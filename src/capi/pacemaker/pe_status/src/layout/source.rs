@@ -29,10 +29,10 @@ impl Source<'_> {
 /// Fills the nodes and resources of a snapshot, and the fields of a working set that only this generation has.
 ///
 /// # Safety
-/// The snapshot is new, and was read from `input`. The working set has no results.
+/// The snapshot is new, and was read from `input`. No reference to the working set is in use.
 pub(crate) unsafe fn fill(set: *mut WorkingSet, snapshot: &Snapshot, input: &HashMap<Element, *mut XmlNode>) {
     let source = Source { set, snapshot, input };
-    // SAFETY: the caller's contract; resources have copies of nodes, so these come first
+    // SAFETY: the structures of a new snapshot are empty; resources have copies of nodes, so these come first
     unsafe {
         snapshot.status.nodes.ids().for_each(|node| node::fill(source, node));
         snapshot.status.resources.ids().for_each(|rsc| resource::fill(source, rsc));

@@ -1,14 +1,16 @@
 //! `crm_ipc_t`: a connection to any daemon, with the last message that it has received.
 
 use crate::runtime::{fail_with, log};
-use capi_ffi::pacemaker::{HEADER_SIZE, Ipc, c_string, c_text, entry, log, parse};
+use capi_ffi::pacemaker::{HEADER_SIZE, Ipc, c_text, entry, log, parse};
+use capi_ffi::{Out, Text, write_optional, write_with};
 use core_ipc::{Flags, Message};
 use core_types::text::to_bytes;
 use core_xml::Document;
 use libc::{gid_t, pid_t, uid_t};
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
-use nix::sys::socket::{getsockopt, sockopt::PeerCredentials};
+use nix::sys::socket::getsockopt;
+use nix::sys::socket::sockopt::PeerCredentials;
 use pacemaker_client::{default_buffer_size, is_trusted, message_text};
 use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
@@ -17,6 +19,7 @@ use std::os::fd::{BorrowedFd, RawFd};
 use std::ptr::{NonNull, null, null_mut};
 use std::rc::Rc;
 use std::time::Duration;
+use sys_xml::live::Node;
 use sys_xml::node::{self, XmlNode};
 
 /// The time for a request if the caller names none.
@@ -144,14 +147,10 @@ unsafe extern "C-unwind" fn crm_ipc_default_buffer_size() -> c_uint {
 }
 
 /// Creates an object that is not connected yet. It has no buffer until then.
-///
-/// # Safety
-/// `name` is null or a string.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_ipc_new(name: *const c_char, least: usize) -> *mut Connection {
-    // SAFETY: the caller's contract, passed on
-    unsafe { c_string(name) }.map_or(null_mut(), |name| Box::into_raw(Box::new(Connection::new(name, least))))
+unsafe extern "C-unwind" fn crm_ipc_new(name: Text, least: usize) -> *mut Connection {
+    name.to_c_string().map_or(null_mut(), |name| Box::into_raw(Box::new(Connection::new(name, least))))
 }
 
 /// Connects, or sets errno.
@@ -176,11 +175,8 @@ unsafe extern "C-unwind" fn crm_ipc_close(connection: Option<&Connection>) {
 /// `connection` is null, or of `crm_ipc_new()` and not used again.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_ipc_destroy(connection: *mut Connection) {
-    if !connection.is_null() {
-        // SAFETY: the caller's contract
-        drop(unsafe { Box::from_raw(connection) });
-    }
+unsafe extern "C-unwind" fn crm_ipc_destroy(connection: Option<Box<Connection>>) {
+    drop(connection);
 }
 
 /// Returns the name of the daemon's socket.
@@ -239,65 +235,57 @@ unsafe extern "C-unwind" fn crm_ipc_buffer_flags(connection: Option<&Connection>
 }
 
 /// Sends a request. Returns the size of its reply, or else its own, or a negative errno.
-///
-/// # Safety
-/// `request` is null or an element, `reply` null or a place for one.
 #[entry(on_panic = -libc::EINVAL)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn crm_ipc_send(
     connection: Option<&Connection>,
-    request: *const XmlNode,
+    request: Option<Node>,
     flags: c_uint,
     milliseconds: i32,
-    reply: *mut *mut XmlNode,
+    reply: Out<*mut XmlNode>,
 ) -> c_int {
     const FUNCTION: &CStr = c"crm_ipc_send";
     let Some(connection) = connection else {
         log!(Notice, FUNCTION, "Can't send IPC request without connection (bug?)");
         return -libc::ENOTCONN;
     };
-    // SAFETY: null or an element, by the caller's contract
-    let Some(request) = (unsafe { node::read(request) }) else {
+    let Some(request) = request.and_then(Node::read) else {
         return if connection.is_connected() { -libc::EINVAL } else { -libc::ENOTCONN };
     };
     let timeout = u64::try_from(milliseconds).ok().map(Duration::from_millis);
     let timeout = timeout.map(|timeout| if timeout.is_zero() { DEFAULT_TIMEOUT } else { timeout });
     let flags = Flags::from_bits_retain(flags);
     connection.send(&request, flags, timeout).map_or_else(negative, |sent| {
-        if flags & (Flags::CLIENT_RESPONSE | Flags::PROXIED) == Flags::CLIENT_RESPONSE && !reply.is_null() {
-            // SAFETY: a place for an element, by the caller's contract
-            unsafe { reply.write(sent.reply.as_ref().and_then(node::create).map_or(null_mut(), NonNull::as_ptr)) };
+        if flags & (Flags::CLIENT_RESPONSE | Flags::PROXIED) == Flags::CLIENT_RESPONSE {
+            write_with(reply, || sent.reply.as_ref().and_then(node::create).map_or(null_mut(), NonNull::as_ptr));
         }
         sent.size.try_into().unwrap_or(c_int::MAX)
     })
 }
 
 /// Returns 1 if a socket's peer is root or has one of these ids, 0 if not, or a negative errno.
-///
-/// # Safety
-/// The pointers are null or places for the peer's ids.
 #[entry(on_panic = -libc::EINVAL)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn crm_ipc_is_authentic_process(
     socket: c_int,
     user: uid_t,
     group: gid_t,
-    found_process: *mut pid_t,
-    found_user: *mut uid_t,
-    found_group: *mut gid_t,
+    found_process: Out<pid_t>,
+    found_user: Out<uid_t>,
+    found_group: Out<gid_t>,
 ) -> c_int {
     if socket < 0 {
         return -libc::EBADF;
     }
-    // SAFETY: the caller's descriptor, for one system call, and the caller's places
-    unsafe {
-        getsockopt(&BorrowedFd::borrow_raw(socket), PeerCredentials).map_or_else(negative, |peer| {
-            capi_ffi::set(found_process, peer.pid());
-            capi_ffi::set(found_user, peer.uid());
-            capi_ffi::set(found_group, peer.gid());
-            is_trusted((peer.uid(), peer.gid()), (user, group)).into()
-        })
-    }
+
+    // SAFETY: not -1, and the caller keeps its descriptor open during this one system call
+    let socket = unsafe { BorrowedFd::borrow_raw(socket) };
+    getsockopt(&socket, PeerCredentials).map_or_else(negative, |peer| {
+        write_optional(found_process, peer.pid());
+        write_optional(found_user, peer.uid());
+        write_optional(found_group, peer.gid());
+        is_trusted((peer.uid(), peer.gid()), (user, group)).into()
+    })
 }
 
 /// Frees an array with a message's header and text, and both of them.
@@ -307,7 +295,7 @@ unsafe extern "C-unwind" fn crm_ipc_is_authentic_process(
 #[entry]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_free_ipc_event(event: *mut [libc::iovec; 2]) {
-    // SAFETY: the caller's contract
+    // SAFETY: null, or an array and two parts from malloc(3) that the caller gives up
     unsafe {
         event.as_ref().into_iter().flatten().for_each(|part| libc::free(part.iov_base));
         libc::free(event.cast());

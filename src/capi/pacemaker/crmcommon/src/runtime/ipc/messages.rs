@@ -1,59 +1,53 @@
 //! Creates messages for programs that send them themselves. Only 2.1 has these functions.
 
 use super::request;
-use capi_ffi::pacemaker::{entry, log, text};
+use capi_ffi::Text;
+use capi_ffi::pacemaker::{entry, log};
 use core_messages::client::{self, Call};
 use core_messages::controller::{add_data, empty_reply, task};
 use core_xml::Document;
 use pacemaker_client::nearest_release;
-use std::ffi::c_char;
 use std::ptr::{NonNull, null_mut};
+use sys_xml::live::Node;
 use sys_xml::node::{self, XmlNode};
 
 fn to_element(message: &Document) -> *mut XmlNode {
     node::create(message).map_or(null_mut(), NonNull::as_ptr)
 }
 
-// In all of these functions, texts are null or strings, and nodes null or elements. The caller frees the result.
+// The caller frees the result of each function.
 
 /// Creates a request with a copy of `data`.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn create_request_adv(
-    task: *const c_char,
-    data: *const XmlNode,
-    host: *const c_char,
-    to: *const c_char,
-    client: *const c_char,
-    client_id: *const c_char,
-    origin: *const c_char,
+    task: Text,
+    data: Option<Node>,
+    host: Text,
+    to: Text,
+    client: Text,
+    client_id: Text,
+    origin: Text,
 ) -> *mut XmlNode {
-    // SAFETY: the caller's contract, passed on
-    let (texts, data) =
-        unsafe { ([task, host, to, client, client_id, origin].map(|part| text(part)), node::read(data)) };
+    let texts = [task, host, to, client, client_id, origin].map(Text::decoded);
     let [task, host, to, client, client_id, origin] = texts.each_ref().map(Option::as_deref);
     if client.or(client_id).is_none() {
         log!(Error, c"create_request_adv", "Cannot create IPC request: No originating system specified");
     }
-    to_element(&request(&Call { task, to, host, client, client_id, origin }, data.as_ref()))
+    to_element(&request(&Call { task, to, host, client, client_id, origin }, data.and_then(Node::read).as_ref()))
 }
 
 /// Creates the reply to a request, with a copy of `data`. Returns null for what is no message.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn create_reply_adv(
-    request: *const XmlNode,
-    data: *const XmlNode,
-    origin: *const c_char,
-) -> *mut XmlNode {
-    // SAFETY: the caller's contract, passed on
-    let (request, data, origin) = unsafe { (node::attributes_of(request), node::read(data), text(origin)) };
+unsafe extern "C-unwind" fn create_reply_adv(request: Option<Node>, data: Option<Node>, origin: Text) -> *mut XmlNode {
+    let request = request.and_then(Node::read_attributes);
     let Some(request) = request.filter(|request| client::subtype_of(request).is_some()) else {
         log!(Error, c"create_reply_adv", "Cannot create new_message, no message type in original message");
         return null_mut();
     };
-    let mut reply = empty_reply(&request, origin.as_deref(), nearest_release());
-    if let Some(data) = data {
+    let mut reply = empty_reply(&request, origin.decoded().as_deref(), nearest_release());
+    if let Some(data) = data.and_then(Node::read) {
         add_data(&mut reply, &data, data.root());
     }
     to_element(&reply)
@@ -63,13 +57,12 @@ unsafe extern "C-unwind" fn create_reply_adv(
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn create_hello_message(
-    client_id: *const c_char,
-    client: *const c_char,
-    major: *const c_char,
-    minor: *const c_char,
+    client_id: Text,
+    client: Text,
+    major: Text,
+    minor: Text,
 ) -> *mut XmlNode {
-    // SAFETY: the caller's contract, passed on
-    let texts = [client_id, client, major, minor].map(|part| unsafe { text(part) }.filter(|part| !part.is_empty()));
+    let texts = [client_id, client, major, minor].map(|part| part.decoded().filter(|part| !part.is_empty()));
     let [client_id, client, major, minor] = texts.each_ref().map(Option::as_deref);
     let (Some(id), Some(name), Some(major), Some(minor)) = (client_id, client, major, minor) else {
         let (name, id) = (client.unwrap_or("unknown client"), client_id.unwrap_or("unknown"));

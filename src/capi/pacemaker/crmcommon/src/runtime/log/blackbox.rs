@@ -2,13 +2,16 @@
 
 use super::filter;
 use super::qb::{self, Setting, Site, Target};
-use crate::runtime::{mainloop::set_handler, system_name};
+use crate::runtime::mainloop::set_handler;
+use crate::runtime::system_name;
+use capi_ffi::In;
 use capi_ffi::pacemaker::{c_text, entry, log};
 use core_types::{Level, paths};
 use libc::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGTRAP};
 use std::ffi::{CString, c_char, c_int, c_void};
 use std::sync::OnceLock;
-use std::sync::atomic::{AtomicU32, AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicU32, AtomicU64};
 use std::time::UNIX_EPOCH;
 
 /// Size of the blackbox in bytes.
@@ -51,7 +54,7 @@ extern "C" fn on_crash(signal: c_int) {
     let _ignored = set_handler(signal, libc::SIG_DFL); // it has been caught
     qb::write_blackbox(path);
     Target::BLACKBOX.set(Setting::IsEnabled, false);
-    // SAFETY: raise(3)
+    // SAFETY: raise(3) takes no pointers
     unsafe { libc::raise(signal) };
 }
 
@@ -88,9 +91,7 @@ pub(crate) fn store(signal: c_int, site: Option<&Site>) {
 
 /// Stores the blackbox after an error, and without a limit after anything more severe.
 #[entry]
-unsafe extern "C-unwind" fn on_alarm(_target: Target, site: *const Site, _time: *mut c_void, _line: *const c_char) {
-    // SAFETY: qb_log_custom_open(3): the line's call site
-    let site = unsafe { site.as_ref() };
+unsafe extern "C-unwind" fn on_alarm(_target: Target, site: In<Site>, _time: *mut c_void, _line: *const c_char) {
     let is_critical = site.is_some_and(|site| site.level < Level::Error as u8);
     store(if is_critical { SIGTRAP } else { 0 }, site);
 }
@@ -119,12 +120,8 @@ pub(crate) unsafe extern "C-unwind" fn crm_disable_blackbox(_signal: c_int) {
 }
 
 /// Stores the blackbox.
-///
-/// # Safety
-/// `site` is null or a call site.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_write_blackbox(signal: c_int, site: *const Site) {
-    // SAFETY: the caller's contract
-    store(signal, unsafe { site.as_ref() });
+unsafe extern "C-unwind" fn crm_write_blackbox(signal: c_int, site: In<Site>) {
+    store(signal, site);
 }

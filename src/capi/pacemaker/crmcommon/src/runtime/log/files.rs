@@ -1,10 +1,13 @@
 //! Log files. The default one is used only until the program names another one.
 
+use super::filter;
 use super::qb::{Setting, Target};
-use super::{filter, variables::publish};
+use super::variables::publish;
 use crate::runtime::Global;
-use capi_ffi::pacemaker::{c_text, log, results::describe};
-use core_types::{paths, text::to_bytes};
+use capi_ffi::pacemaker::results::describe;
+use capi_ffi::pacemaker::{c_text, log};
+use core_types::paths;
+use core_types::text::to_bytes;
 use nix::unistd::{getegid, geteuid};
 use pacemaker_client::settings::{LOG_MODE, option, share_log_file};
 use std::cell::Cell;
@@ -68,13 +71,9 @@ pub(super) fn add(named: Option<&str>) -> bool {
 }
 
 /// Logs to one more file.
-///
-/// # Safety
-/// `path` is null or a string.
 #[cfg(not(pacemaker_3))]
 #[capi_ffi::entry(on_panic = glib_sys::GFALSE)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_add_logfile(path: *const std::ffi::c_char) -> glib_sys::gboolean {
-    // SAFETY: the caller's contract, passed on
-    add(unsafe { capi_ffi::pacemaker::text(path) }.as_deref()).into()
+unsafe extern "C-unwind" fn crm_add_logfile(path: capi_ffi::Text) -> glib_sys::gboolean {
+    add(path.decoded().as_deref()).into()
 }

@@ -2,12 +2,14 @@
 
 use super::qb::{self, Site, Target};
 use super::{crm_trace_nonlog, level};
-use capi_ffi::pacemaker::{c_text, entry};
+use capi_ffi::InOut;
+use capi_ffi::pacemaker::{c_text, entry, guarded};
 use core_types::Level;
 use glib_sys::{GFALSE, g_quark_from_string, g_quark_to_string, gboolean};
 use pacemaker_client::settings::option;
 use std::ffi::{CStr, c_char};
-use std::sync::atomic::{AtomicU8, Ordering::Relaxed};
+use std::sync::atomic::AtomicU8;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{LazyLock, OnceLock};
 
 /// The least severe level that goes to syslog.
@@ -102,9 +104,10 @@ pub(super) fn apply() {
 
 /// Selects the targets of a call site for libqb. Must not log.
 #[entry]
-unsafe extern "C-unwind" fn on_site(site: *mut Site) {
-    // SAFETY: qb_log_filter_fn_set(3): a call site that the function may change
-    select_targets(unsafe { &mut *site });
+unsafe extern "C-unwind" fn on_site(site: InOut<Site>) {
+    if let Some(site) = site {
+        select_targets(site);
+    }
 }
 
 /// Decides again where the lines of all call sites go.
@@ -116,18 +119,13 @@ unsafe extern "C-unwind" fn crm_update_callsites() {
 
 /// Sets a call site's level and tags, and returns whether any target takes its lines. Programs call this for each line of the
 /// levels debug and trace, so only a change has the cost of the panic boundary.
-///
-/// # Safety
-/// `site` is null or a call site.
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_is_callsite_active(site: *mut Site, level: u8, tags: u32) -> gboolean {
-    // SAFETY: the caller's contract
-    let Some(site) = (unsafe { site.as_mut() }) else { return GFALSE };
+unsafe extern "C-unwind" fn crm_is_callsite_active(site: InOut<Site>, level: u8, tags: u32) -> gboolean {
+    let Some(site) = site else { return GFALSE };
     if (site.level, site.tags) != (level, tags) {
         site.level = level;
         site.tags = tags;
-        // SAFETY: a call site
-        unsafe { on_site(site) };
+        guarded((), || select_targets(site));
     }
     (site.targets != 0).into()
 }

@@ -1,7 +1,9 @@
 //! Passes GLib's messages to the log. 2.1 takes those of all domains, 3.0 only those of pacemaker and of GLib itself.
 
-use crate::runtime::{Global, end::Violation};
-use capi_ffi::pacemaker::{c_callback, entry, log_line, text};
+use crate::runtime::Global;
+use crate::runtime::end::Violation;
+use capi_ffi::Text;
+use capi_ffi::pacemaker::{c_callback, entry, log_line};
 use core_types::Level;
 use glib_sys::{GLogFunc, GLogLevelFlags, gpointer};
 use std::cell::Cell;
@@ -59,8 +61,9 @@ unsafe extern "C-unwind" fn on_message(
     _data: gpointer,
 ) {
     const FUNCTION: &CStr = c"crm_glib_handler";
-    // SAFETY: GLogFunc: null or strings
-    let [domain, message] = [domain, message].map(|part| unsafe { text(part) }.unwrap_or_else(|| "(null)".to_owned()));
+    // SAFETY: a `GLogFunc` gets null or strings
+    let [domain, message] =
+        [domain, message].map(|part| unsafe { Text::from_ptr(part) }.owned().unwrap_or_else(|| "(null)".to_owned()));
     let level = level_of(flags);
     if level == Level::Critical && super::level() < Level::Debug as u32 {
         let (function, line) = (&*FUNCTION.to_string_lossy(), line!().cast_signed());

@@ -14,11 +14,13 @@ mod variables;
 pub(super) use blackbox::store as store_blackbox;
 pub(super) use setup::is_daemon;
 
-use capi_ffi::pacemaker::{c_string, entry, log, text};
+use capi_ffi::Text;
+use capi_ffi::pacemaker::{entry, log};
 use core_types::Level;
 use qb::{Setting, Target};
 use std::ffi::{CString, c_char, c_int, c_uint};
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::Relaxed};
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU32};
 
 /// `LOG_STDOUT`: the level of lines that are printed instead.
 pub(super) const STDOUT: u8 = 254;
@@ -87,10 +89,10 @@ fn log_arguments(arguments: &[String]) {
 ///
 /// # Safety
 /// `argv` is null, or has `argc` strings or fewer that a null pointer follows.
-unsafe fn arguments(argc: c_int, argv: *const *const c_char) -> Vec<String> {
+unsafe fn arguments(argc: c_int, argv: *const Text) -> Vec<String> {
     let count = if argv.is_null() { 0 } else { usize::try_from(argc).unwrap_or(0) };
-    // SAFETY: the caller's contract
-    (0..count).map_while(|index| unsafe { text(*argv.add(index)) }).collect()
+    // SAFETY: the index is below `argc`, and no null pointer came before it
+    (0..count).map_while(|index| unsafe { *argv.add(index) }.owned()).collect()
 }
 
 /// Returns the lines of an agent's output. An empty text has one.
@@ -137,33 +139,35 @@ unsafe extern "C-unwind" fn crm_bump_log_level(_argc: c_int, _argv: *const *cons
 /// The arguments are those of main(), or 0 and null.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_log_args(argc: c_int, argv: *const *const c_char) {
-    // SAFETY: the caller's contract, passed on
+unsafe extern "C-unwind" fn crm_log_args(argc: c_int, argv: *const Text) {
+    // SAFETY: the arguments of main() are `argc` strings
     log_arguments(&unsafe { arguments(argc, argv) });
 }
 
 /// Logs each line of a text after a prefix, as if from the given place.
 ///
 /// # Safety
-/// `file` and `function` are strings, the other texts are null or strings.
+/// `file` and `function` are not null.
 #[entry]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn crm_log_output_fn(
-    file: *const c_char,
-    function: *const c_char,
+    file: Text,
+    function: Text,
     line: c_int,
     level: c_int,
-    prefix: *const c_char,
-    output: *const c_char,
+    prefix: Text,
+    output: Text,
 ) {
-    // SAFETY: null or strings, by the caller's contract
-    let (prefix, output) = unsafe { (c_string(prefix).unwrap_or_else(|| c"(null)".into()), c_string(output)) };
+    let prefix = prefix.get().unwrap_or(c"(null)");
+    let output = output.get();
     let level = match level.clamp(0, NEVER.into()) as u8 {
         NEVER => return,
         level if level == STDOUT || output.is_some() => level,
         _ => Level::Trace as u8,
     };
-    for part in lines(output.as_deref().unwrap_or(c"-- empty --").to_bytes()) {
+
+    let [file, function] = [file, function].map(Text::as_ptr);
+    for part in lines(output.unwrap_or(c"-- empty --").to_bytes()) {
         let (line, prefix, part) = (line.cast_unsigned(), prefix.as_ptr(), part.as_ptr());
         // SAFETY: both formats take two strings; the place is the caller's
         unsafe {

@@ -1,13 +1,15 @@
 //! libqb's log (`qb/qblog.h`), behind safe functions.
 
+use capi_ffi::{In, InOut, Text};
 use std::ffi::{CStr, c_char, c_int, c_uint, c_void};
 
 /// The beginning of `struct qb_log_callsite`: a place in the source that logs. It belongs to libqb or to the program.
 #[repr(C)]
 pub(crate) struct Site {
-    function: *const c_char,
-    file: *const c_char,
-    format: *const c_char,
+    // These strings live as long as the call site, so they are only lent with it.
+    function: Text<'static>,
+    file: Text<'static>,
+    format: Text<'static>,
     pub(super) level: u8,
     pub(super) line: u32,
     /// A bit for each [`Target`] that takes its lines.
@@ -16,21 +18,16 @@ pub(crate) struct Site {
 }
 
 impl Site {
-    fn string(&self, field: *const c_char) -> &CStr {
-        // SAFETY: a string that lives as long as the call site, by libqb's contract
-        if field.is_null() { c"" } else { unsafe { CStr::from_ptr(field) } }
-    }
-
     pub(super) fn function(&self) -> &CStr {
-        self.string(self.function)
+        self.function.get().unwrap_or_default()
     }
 
     pub(super) fn file(&self) -> &CStr {
-        self.string(self.file)
+        self.file.get().unwrap_or_default()
     }
 
     pub(super) fn format(&self) -> &CStr {
-        self.string(self.format)
+        self.format.get().unwrap_or_default()
     }
 }
 
@@ -60,7 +57,7 @@ const ENABLED: i32 = 3;
 const ADD_FILES: (c_uint, c_uint) = (0, 0);
 
 /// `qb_log_logger_fn`: gets the target, the call site, the time and the line.
-pub(super) type Writer = unsafe extern "C-unwind" fn(Target, *const Site, *mut c_void, *const c_char);
+pub(super) type Writer = unsafe extern "C-unwind" fn(Target, In<Site>, *mut c_void, *const c_char);
 
 #[link(name = "qb")]
 unsafe extern "C" {
@@ -70,7 +67,7 @@ unsafe extern "C" {
     fn qb_log_format_set(target: Target, format: *const c_char);
     fn qb_log_facility2int(name: *const c_char) -> i32;
     fn qb_log_filter_ctl(target: Target, change: c_uint, kind: c_uint, text: *const c_char, level: u8) -> i32;
-    pub(super) safe fn qb_log_filter_fn_set(filter: unsafe extern "C-unwind" fn(*mut Site)) -> i32;
+    pub(super) safe fn qb_log_filter_fn_set(filter: unsafe extern "C-unwind" fn(InOut<Site>)) -> i32;
     pub(super) safe fn qb_log_tags_stringify_fn_set(name: extern "C" fn(u32) -> *const c_char);
     fn qb_log_file_open(path: *const c_char) -> i32;
     fn qb_log_custom_open(write: Writer, close: *const c_void, reload: *const c_void, data: *const c_void) -> i32;

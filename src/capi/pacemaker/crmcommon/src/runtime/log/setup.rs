@@ -4,14 +4,17 @@ use super::qb::{self, Setting, Target};
 use super::variables::{publish, set_variable};
 use super::{arguments, blackbox, crm_log_level, crm_trace_nonlog, enable_stderr, files, filter, glib, log_arguments};
 use crate::runtime::{crm_system_name, mainloop, system_name};
-use capi_ffi::pacemaker::{c_text, entry, log, malloc_text, results::describe, text};
+use capi_ffi::Text;
+use capi_ffi::pacemaker::results::describe;
+use capi_ffi::pacemaker::{c_text, entry, log, malloc_text};
 use core_messages::DAEMON_USER;
 use core_types::{Level, paths};
 use glib_sys::{GFALSE, GTRUE, gboolean};
 use nix::sys::stat::{Mode, umask};
 use pacemaker_client::settings::{applies_to, option, parse_level};
-use std::ffi::{CStr, c_char, c_int};
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::ffi::{CStr, c_int};
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 
 const FUNCTION: &CStr = c"crm_log_init";
 /// Maximum length of a line for syslog, in bytes.
@@ -162,13 +165,13 @@ fn prepare_daemon() {
 /// Starts the log without a target.
 ///
 /// # Safety
-/// `entity` is null or a string. The arguments are those of main(), or 0 and null.
+/// The arguments are those of main(), or 0 and null.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_log_preinit(entity: *const c_char, argc: c_int, argv: *const *const c_char) {
-    // SAFETY: the caller's contract, passed on
-    let (entity, arguments) = unsafe { (text(entity), arguments(argc, argv)) };
-    start(entity.as_deref(), &arguments);
+unsafe extern "C-unwind" fn crm_log_preinit(entity: Text, argc: c_int, argv: *const Text) {
+    // SAFETY: the arguments of main() are `argc` strings
+    let arguments = unsafe { arguments(argc, argv) };
+    start(entity.owned().as_deref(), &arguments);
 }
 
 /// Starts the log, and opens its targets.
@@ -178,30 +181,28 @@ unsafe extern "C-unwind" fn crm_log_preinit(entity: *const c_char, argc: c_int, 
 #[entry(on_panic = GFALSE)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn crm_log_init(
-    entity: *const c_char,
+    entity: Text,
     level: u8,
     daemon: gboolean,
     to_stderr: gboolean,
     argc: c_int,
-    argv: *const *const c_char,
+    argv: *const Text,
     quiet: gboolean,
 ) -> gboolean {
-    // SAFETY: the caller's contract, passed on
-    let (entity, arguments) = unsafe { (text(entity), arguments(argc, argv)) };
+    // SAFETY: the arguments of main() are `argc` strings
+    let arguments = unsafe { arguments(argc, argv) };
     let wishes =
         Wishes { level, is_daemon: daemon != GFALSE, has_stderr: to_stderr != GFALSE, has_syslog: quiet == GFALSE };
-    wishes.open(entity.as_deref(), &arguments);
+    wishes.open(entity.owned().as_deref(), &arguments);
     GTRUE
 }
 
 /// Starts a tool's log.
-///
-/// # Safety
-/// `entity` is null or a string.
 #[cfg(not(pacemaker_3))]
 #[entry(on_panic = GFALSE)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_log_cli_init(entity: *const c_char) -> gboolean {
-    // SAFETY: the caller's contract, passed on
-    unsafe { crm_log_init(entity, Level::Error as u8, GFALSE, GFALSE, 0, std::ptr::null(), GTRUE) }
+unsafe extern "C-unwind" fn crm_log_cli_init(entity: Text) -> gboolean {
+    let wishes = Wishes { level: Level::Error as u8, is_daemon: false, has_stderr: false, has_syslog: false };
+    wishes.open(entity.owned().as_deref(), &[]);
+    GTRUE
 }

@@ -2,7 +2,9 @@
 
 use super::signal;
 use crate::runtime::Global;
-use capi_ffi::pacemaker::{Source, c_string, call, entry, is_unwinding, log, results::describe};
+use capi_ffi::Text;
+use capi_ffi::pacemaker::results::describe;
+use capi_ffi::pacemaker::{Source, call, entry, is_unwinding, log};
 use core_types::Change;
 use glib_sys::{GFALSE, gboolean, gpointer};
 use libc::pid_t;
@@ -76,7 +78,7 @@ impl Child {
         if pid <= 1 {
             return Err(Errno::ESRCH);
         }
-        // SAFETY: kill(2)
+        // SAFETY: kill(2) takes no pointers
         let result = Errno::result(unsafe { libc::kill(if self.has_group { -pid } else { pid }, libc::SIGKILL) });
         if let Some(number) = result.err().filter(|errno| *errno != Errno::ESRCH).map(|errno| errno as i32) {
             log!(Error, c"child_kill_helper", "kill({pid}, KILL) failed: {} ({number})", describe(number));
@@ -139,7 +141,7 @@ impl Child {
             // SAFETY: the user's function, and a child that lives meanwhile
             call(|| unsafe { callback(Rc::as_ptr(self), core, signal, code) });
         } else {
-            // SAFETY: the same
+            // SAFETY: the user's function, and a child that lives meanwhile
             call(|| unsafe { callback(Rc::as_ptr(self), self.pid, core, signal, code) });
         }
         true
@@ -157,12 +159,22 @@ fn collect_all() {
 }
 
 /// Watches a child. Its callback runs in the main loop, even if it has ended already.
-fn add(child: Child, timeout: c_int) {
-    let child = Rc::new(child);
+fn add(pid: pid_t, timeout: c_int, name: Text, data: gpointer, flags: c_uint, callback: Option<Callback>) {
+    let child = Rc::new(Child {
+        pid,
+        name: name.to_c_string(),
+        has_group: flags & LEAVES_GROUP == 0,
+        callback,
+        has_short_callback: is_short(flags),
+        data: Cell::new(data),
+        has_timed_out: Cell::new(false),
+        timer: Cell::new(None),
+    });
     if timeout != 0 {
         child.call_after(timeout.cast_unsigned(), Child::time_out);
     }
     CHILDREN.borrow_mut().push(child);
+
     let look = || {
         FIRST_LOOK.set(None);
         signal::add(libc::SIGCHLD, Some(on_signal));
@@ -180,52 +192,30 @@ pub(crate) unsafe extern "C-unwind" fn on_signal(_signal: c_int) {
 }
 
 /// Waits for a child that leads a process group.
-///
-/// # Safety
-/// `name` is null or a string.
 #[entry]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn mainloop_child_add(
     pid: pid_t,
     timeout: c_int,
-    name: *const c_char,
+    name: Text,
     data: gpointer,
     callback: Option<Callback>,
 ) {
-    // SAFETY: the caller's contract, passed on
-    unsafe { mainloop_child_add_with_flags(pid, timeout, name, data, 0, callback) }
+    add(pid, timeout, name, data, 0, callback);
 }
 
 /// Waits for a child. Kills it after `timeout` milliseconds, unless that is 0.
-///
-/// # Safety
-/// `name` is null or a string.
 #[entry]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn mainloop_child_add_with_flags(
     pid: pid_t,
     timeout: c_int,
-    name: *const c_char,
+    name: Text,
     data: gpointer,
     flags: c_uint,
     callback: Option<Callback>,
 ) {
-    // SAFETY: the caller's contract, passed on
-    let name = unsafe { c_string(name) };
-    let (has_group, data) = (flags & LEAVES_GROUP == 0, Cell::new(data));
-    add(
-        Child {
-            pid,
-            name,
-            has_group,
-            callback,
-            has_short_callback: is_short(flags),
-            data,
-            has_timed_out: Cell::new(false),
-            timer: Cell::new(None),
-        },
-        timeout,
-    );
+    add(pid, timeout, name, data, flags, callback);
 }
 
 /// Kills a child, and calls its callback. If it has ended already, the main loop calls that.

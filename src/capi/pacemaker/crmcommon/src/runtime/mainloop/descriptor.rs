@@ -1,8 +1,11 @@
 //! Sources for descriptors and for connections to daemons. However one ends, its owner is told once, and never while one of its
 //! own functions runs.
 
-use crate::runtime::{fail_with, ipc::Connection, log};
-use capi_ffi::pacemaker::{Source, c_string, call, entry, is_unwinding, log, results::describe};
+use crate::runtime::ipc::Connection;
+use crate::runtime::{fail_with, log};
+use capi_ffi::Text;
+use capi_ffi::pacemaker::results::describe;
+use capi_ffi::pacemaker::{Source, call, entry, is_unwinding, log};
 use glib_sys::{G_IO_ERR, G_IO_HUP, G_IO_IN, G_IO_NVAL, GIOCondition, gpointer};
 use nix::errno::Errno;
 use std::cell::RefCell;
@@ -110,7 +113,7 @@ impl Io {
 fn destroyer<T>(callbacks: &Callbacks<T>, data: gpointer) -> impl FnMut() + use<T> {
     let destroy = callbacks.destroy;
     move || {
-        // SAFETY: the user's function and data
+        // SAFETY: mainloop.h: the user's function takes the data that came with it
         destroy.and_then(|destroy| call(|| unsafe { destroy(data) }));
     }
 }
@@ -143,7 +146,7 @@ fn connect(
 #[entry(on_panic = null())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn mainloop_add_fd(
-    _name: *const c_char,
+    _name: Text,
     priority: c_int,
     fd: c_int,
     data: gpointer,
@@ -154,7 +157,7 @@ unsafe extern "C-unwind" fn mainloop_add_fd(
     }
     let callbacks = callbacks.copied().unwrap_or(Callbacks { dispatch: None, destroy: None });
     let on_input = move |_: &Io| {
-        // SAFETY: the user's function and data
+        // SAFETY: mainloop.h: the user's function takes the data that came with it
         callbacks.dispatch.and_then(|dispatch| call(|| unsafe { dispatch(data) })).is_none_or(|result| result >= 0)
     };
     Io::add(fd, priority, None, on_input, destroyer(&callbacks, data)).as_ptr()
@@ -167,26 +170,22 @@ unsafe extern "C-unwind" fn mainloop_add_fd(
 #[entry]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn mainloop_del_fd(io: *const Io) {
-    // SAFETY: the caller's contract; the reference ends before the source frees the object
+    // SAFETY: null, or an object that its source still owns; the reference ends before dropping the source frees it
     let source = unsafe { io.as_ref() }.and_then(|io| io.source.take());
     drop(source);
 }
 
 /// Connects to a daemon, and waits for its events.
-///
-/// # Safety
-/// `name` is null or a string.
 #[entry(on_panic = null())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn mainloop_add_ipc_client(
-    name: *const c_char,
+    name: Text,
     priority: c_int,
     least: usize,
     data: gpointer,
     callbacks: Option<&Callbacks<OnEvent>>,
 ) -> *const Io {
-    // SAFETY: the caller's contract, passed on
-    let (Some(name), Some(callbacks)) = (unsafe { c_string(name) }, callbacks) else {
+    let (Some(name), Some(callbacks)) = (name.to_c_string(), callbacks) else {
         return fail_with(Errno::EINVAL, null());
     };
     match connect(Connection::new(name, least), priority, data, *callbacks) {
@@ -212,6 +211,6 @@ unsafe extern "C-unwind" fn mainloop_get_ipc_client(io: Option<&Io>) -> *const C
 #[entry]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn mainloop_del_ipc_client(io: *const Io) {
-    // SAFETY: the caller's contract, passed on
+    // SAFETY: both functions take null or a source whose `destroy` has not returned
     unsafe { mainloop_del_fd(io) }
 }

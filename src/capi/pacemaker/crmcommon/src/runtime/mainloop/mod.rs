@@ -28,7 +28,7 @@ unsafe extern "C-unwind" {
 /// # Safety
 /// `main_loop` is a main loop.
 unsafe fn iterate(main_loop: *mut GMainLoop, may_block: gboolean) -> Option<bool> {
-    // SAFETY: the caller's contract; a main loop keeps its context
+    // SAFETY: a main loop, which keeps its context while that dispatches
     call(|| unsafe { g_main_context_iteration(glib_sys::g_main_loop_get_context(main_loop), may_block) } != GFALSE)
 }
 
@@ -39,7 +39,7 @@ unsafe fn iterate(main_loop: *mut GMainLoop, may_block: gboolean) -> Option<bool
 #[entry]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_quit_main_loop(main_loop: *mut GMainLoop, count: c_uint) {
-    // SAFETY: a main loop, by the caller's contract
+    // SAFETY: mainloop.h: null, which returns at once, or a main loop that outlives the call
     unsafe {
         if main_loop.is_null() || glib_sys::g_main_loop_is_running(main_loop) == GFALSE {
             return;
@@ -69,7 +69,7 @@ unsafe extern "C-unwind" fn pcmk_drain_main_loop(
     let limit = Source::after(milliseconds, || {});
     while limit.is_live() {
         let left = milliseconds.saturating_sub(start.elapsed().as_millis().try_into().unwrap_or(c_uint::MAX));
-        // SAFETY: the caller's function and main loop
+        // SAFETY: mainloop.h: the function takes the remaining time, and the main loop, which is not null, outlives the call
         if call(|| unsafe { check(left) }) != Some(true) || unsafe { iterate(main_loop, GTRUE) }.is_none() {
             break;
         }

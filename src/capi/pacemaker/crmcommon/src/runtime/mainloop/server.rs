@@ -1,11 +1,14 @@
 //! Runs a program's own IPC server in the main loop. The server is libqb's, because the program's functions take libqb's types.
 
 use crate::runtime::Global;
-use capi_ffi::pacemaker::{Source, call, entry, log, results::describe, text};
+use capi_ffi::Text;
+use capi_ffi::pacemaker::results::describe;
+use capi_ffi::pacemaker::{Source, call, entry, log};
 use core_types::Change;
 use glib_sys::{G_IO_ERR, G_IO_HUP, G_IO_NVAL};
 use nix::errno::Errno;
-use pacemaker_client::{default_buffer_size, nearest_release, settings::option};
+use pacemaker_client::settings::option;
+use pacemaker_client::{default_buffer_size, nearest_release};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ffi::{CStr, c_char, c_uint, c_void};
@@ -125,15 +128,11 @@ pub(crate) unsafe extern "C-unwind" fn remove(fd: RawFd) -> i32 {
 /// Starts a server with the medium priority.
 ///
 /// # Safety
-/// `name` is a string, and `handlers` a `struct qb_ipcs_service_handlers`.
+/// `name` is not null, and `handlers` is a `struct qb_ipcs_service_handlers`.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn mainloop_add_ipc_server(
-    name: *const c_char,
-    kind: c_uint,
-    handlers: *mut Handlers,
-) -> *mut Service {
-    // SAFETY: the caller's contract, passed on
+unsafe extern "C-unwind" fn mainloop_add_ipc_server(name: Text, kind: c_uint, handlers: *mut Handlers) -> *mut Service {
+    // SAFETY: both functions take a name and libqb's handlers
     unsafe { mainloop_add_ipc_server_with_prio(name, kind, handlers, MEDIUM) }
 }
 
@@ -144,21 +143,20 @@ unsafe extern "C-unwind" fn mainloop_add_ipc_server(
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn mainloop_add_ipc_server_with_prio(
-    name: *const c_char,
+    name: Text,
     kind: c_uint,
     handlers: *mut Handlers,
     priority: c_uint,
 ) -> *mut Service {
     const FUNCTION: &CStr = c"mainloop_add_ipc_server_with_prio";
     let report = |verb, code: i32| {
-        // SAFETY: a string, by the caller's contract
-        let name = unsafe { text(name) }.unwrap_or_default();
+        let name = name.decoded().unwrap_or_default();
         log!(Error, FUNCTION, "Could not {verb} {name} IPC server: {} ({code})", describe(code));
         null_mut()
     };
-    // SAFETY: the caller's contract; libqb copies the name and both sets of functions, and frees a server that fails to run
+    // SAFETY: qb_ipcs_create(3): a name and handlers, which libqb copies, like ours; it frees a server that fails to run
     unsafe {
-        let service = qb_ipcs_create(name, 0, transport(kind), handlers);
+        let service = qb_ipcs_create(name.as_ptr(), 0, transport(kind), handlers);
         if service.is_null() {
             return report("create", Errno::last_raw());
         }
@@ -180,7 +178,7 @@ unsafe extern "C-unwind" fn mainloop_add_ipc_server_with_prio(
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn mainloop_del_ipc_server(service: *mut Service) {
     if !service.is_null() {
-        // SAFETY: the caller's contract; libqb calls the user's functions for the clients that are left
+        // SAFETY: a server that the caller gives up; libqb calls the user's functions for the clients that are left
         call(|| unsafe { qb_ipcs_destroy(service) });
     }
 }

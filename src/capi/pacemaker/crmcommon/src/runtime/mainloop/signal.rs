@@ -65,7 +65,7 @@ extern "C" fn on_signal(signal: c_int) {
 pub(crate) fn add(signal: c_int, handler: Option<Handler>) -> bool {
     const FUNCTION: &CStr = c"mainloop_add_signal";
     let Some(slot) = checked_slot(signal, FUNCTION) else { return false };
-    // SAFETY: null or a trigger
+    // SAFETY: a slot is null or has a living trigger, and only this thread clears it
     if let Some(Trigger { action: Action::Signal(_, current), .. }) = unsafe { slot.load(SeqCst).as_ref() } {
         let is_same = current.map(|function| function as usize) == handler.map(|function| function as usize);
         if !is_same {

@@ -37,7 +37,7 @@ impl Timer {
     fn expire(&self) {
         let source = self.source.take();
         let data = self.data;
-        // SAFETY: the user's function and data
+        // SAFETY: mainloop.h: the user's function takes the data that came with it
         let result = self.callback.and_then(|callback| call(|| unsafe { callback(data) }));
         if self.repeats && result.is_some_and(|result| result != GFALSE) && !self.is_running() {
             self.source.replace(source);
@@ -106,7 +106,7 @@ unsafe extern "C-unwind" fn mainloop_timer_set_period(timer: Option<&Timer>, per
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn mainloop_timer_del(timer: *const Timer) {
     if !timer.is_null() {
-        // SAFETY: the user's reference, by the caller's contract
+        // SAFETY: the reference from `mainloop_timer_add()`, which the user gives up
         drop(unsafe { Rc::from_raw(timer) }.source.take());
     }
 }

@@ -1,6 +1,7 @@
 //! Triggers: sources that run once after they were set. Signal handlers may set them.
 
-use capi_ffi::pacemaker::{c_callback, call, entry, log, text};
+use capi_ffi::pacemaker::{c_callback, call, entry, log};
+use capi_ffi::{In, Text};
 use glib_sys::{
     G_SOURCE_CONTINUE, G_SOURCE_REMOVE, GFALSE, GSource, GSourceFunc, GSourceFuncs, GTRUE, gboolean, gpointer,
 };
@@ -8,7 +9,8 @@ use std::cell::{Cell, UnsafeCell};
 use std::ffi::{c_int, c_uint};
 use std::ptr::null_mut;
 use std::sync::LazyLock;
-use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::SeqCst;
 
 /// Maximum time in milliseconds that the main loop sleeps while a trigger exists. A program's own signal handler may set one just
 /// before the loop sleeps, and does not wake it.
@@ -51,12 +53,12 @@ static FUNCTIONS: LazyLock<GSourceFuncs> = LazyLock::new(|| GSourceFuncs {
 fn handle_signal(signal: c_int, handler: Option<Handler>) {
     if signal != libc::SIGCHLD {
         // SAFETY: strsignal(3) returns a string
-        let name = unsafe { text(libc::strsignal(signal)) }.unwrap_or_default();
+        let name = unsafe { Text::from_ptr(libc::strsignal(signal)) }.owned().unwrap_or_default();
         let which = if handler.is_some() { "invoking" } else { "no" };
         log!(Notice, c"crm_signal_dispatch", "Caught '{name}' signal \x07 {signal} ({which} handler)");
     }
     if let Some(handler) = handler {
-        // SAFETY: the user's function
+        // SAFETY: mainloop.h: the user's function takes the number of the signal
         call(|| unsafe { handler(signal) });
     }
 }
@@ -101,7 +103,7 @@ impl Trigger {
             Action::Signal(number, handler) => handle_signal(number, handler),
             Action::Call(None, _) => {}
             Action::Call(Some(function), data) => {
-                // SAFETY: the user's function and data
+                // SAFETY: mainloop.h: the user's function takes the data that came with it
                 let result = call(|| unsafe { function(data) }).unwrap_or(1);
                 self.is_busy.set(result < 0);
                 return result != 0;
@@ -126,13 +128,9 @@ unsafe extern "C" fn check(source: *mut GSource) -> gboolean {
 }
 
 /// Sets a trigger. Is async-signal-safe, so it has no panic boundary.
-///
-/// # Safety
-/// `trigger` is null or a trigger.
 #[unsafe(no_mangle)]
-unsafe extern "C" fn mainloop_set_trigger(trigger: *const Trigger) {
-    // SAFETY: the caller's contract
-    if let Some(trigger) = unsafe { trigger.as_ref() } {
+unsafe extern "C" fn mainloop_set_trigger(trigger: In<Trigger>) {
+    if let Some(trigger) = trigger {
         trigger.set();
     }
 }
@@ -160,14 +158,10 @@ unsafe extern "C-unwind" fn mainloop_add_trigger(
 }
 
 /// Lets a trigger run again whose function has returned a negative number.
-///
-/// # Safety
-/// `trigger` is null or a trigger.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn mainloop_trigger_complete(trigger: *const Trigger) {
-    // SAFETY: the caller's contract
-    if let Some(trigger) = unsafe { trigger.as_ref() } {
+unsafe extern "C-unwind" fn mainloop_trigger_complete(trigger: In<Trigger>) {
+    if let Some(trigger) = trigger {
         trigger.is_busy.set(false);
     }
 }
@@ -179,7 +173,7 @@ unsafe extern "C-unwind" fn mainloop_trigger_complete(trigger: *const Trigger) {
 #[entry(on_panic = GFALSE)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn mainloop_destroy_trigger(trigger: *mut Trigger) -> gboolean {
-    // SAFETY: the caller's contract, passed on
+    // SAFETY: null or a trigger from `mainloop_add_trigger()`, which the caller gives up
     unsafe { Trigger::destroy(trigger) };
     GTRUE
 }

@@ -4,19 +4,15 @@ mod read;
 mod value;
 
 use super::fail;
-use capi_ffi::{
-    entry, log,
-    pacemaker::{allocate, text},
-    set,
-};
+use capi_ffi::pacemaker::{Owned, hand_over};
+use capi_ffi::{In, InOut, Text, entry, log};
 use core_cib_model::values::{DateTime, Period, Span};
 use core_types::{Change, Release};
 use nix::errno::Errno;
-use std::{
-    ffi::{c_char, c_int},
-    mem::MaybeUninit,
-    ptr::null_mut,
-};
+use std::cell::Cell;
+use std::ffi::c_int;
+use std::mem::MaybeUninit;
+use std::ptr::null_mut;
 use value::Time;
 
 unsafe extern "C" {
@@ -30,31 +26,14 @@ const RELEASE: Release = if cfg!(pacemaker_3) { Release::KNOWN[Release::KNOWN.le
 #[repr(C)]
 #[derive(Debug)]
 pub(crate) struct CPeriod {
-    start: *mut Time,
-    end: *mut Time,
-    duration: *mut Time,
-}
-
-/// Moves a value to memory of malloc(3). Returns null if there is none.
-fn give<T>(value: T) -> *mut T {
-    let place = allocate();
-    // SAFETY: null, or new memory of this size
-    unsafe { set(place, value) };
-    place
+    start: Option<Owned<Time>>,
+    end: Option<Owned<Time>>,
+    duration: Option<Owned<Time>>,
 }
 
 /// Returns a new object, or null with `EINVAL`.
 fn create(time: Option<Time>) -> *mut Time {
-    time.map_or_else(|| fail(Errno::EINVAL, null_mut()), give)
-}
-
-/// Returns the value of a caller's object.
-///
-/// # Safety
-/// `time` is null or an object of this library.
-unsafe fn value(time: *const Time) -> Option<Time> {
-    // SAFETY: the caller's contract, passed on
-    unsafe { time.as_ref() }.copied()
+    time.map_or_else(|| fail(Errno::EINVAL, null_mut()), hand_over)
 }
 
 /// Converts seconds since 1970 to the current time zone.
@@ -81,12 +60,8 @@ fn parse<T>(text: &str, kind: &str, parser: impl FnOnce(&str) -> Option<T>) -> O
 }
 
 /// Adds a duration to a caller's object.
-///
-/// # Safety
-/// As for [`value`].
-unsafe fn lengthen(time: *mut Time, span: Span) {
-    // SAFETY: the caller's contract, passed on
-    if let Some(time) = unsafe { time.as_mut() } {
+fn lengthen(time: InOut<Time>, span: Span) {
+    if let Some(time) = time {
         *time = time.plus(span);
     }
 }
@@ -94,10 +69,9 @@ unsafe fn lengthen(time: *mut Time, span: Span) {
 /// Parses a time. Null is now.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_time_new(input: *const c_char) -> *mut Time {
+unsafe extern "C-unwind" fn crm_time_new(input: Text) -> *mut Time {
     let now = now();
-    // SAFETY: null or a string
-    let Some(input) = (unsafe { text(input) }) else { return give(Time::Moment(now)) };
+    let Some(input) = input.decoded() else { return hand_over(Time::Moment(now)) };
     create(parse(&input, "date/time specification", |input| DateTime::parse(input, &now)).map(Time::Moment))
 }
 
@@ -105,15 +79,14 @@ unsafe extern "C-unwind" fn crm_time_new(input: *const c_char) -> *mut Time {
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn crm_time_new_undefined() -> *mut Time {
-    give(Time::Undefined)
+    hand_over(Time::Undefined)
 }
 
 /// Parses a duration.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_time_parse_duration(input: *const c_char) -> *mut Time {
-    // SAFETY: null or a string
-    let input = unsafe { text(input) }.unwrap_or_default();
+unsafe extern "C-unwind" fn crm_time_parse_duration(input: Text) -> *mut Time {
+    let input = input.decoded().unwrap_or_default();
     let span = parse(&input, "time duration", |input| Span::parse(input).filter(|span| span.is_valid_in(RELEASE)));
     create(span.map(Time::Duration))
 }
@@ -121,96 +94,80 @@ unsafe extern "C-unwind" fn crm_time_parse_duration(input: *const c_char) -> *mu
 /// Copies an object.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_copy_time(source: *const Time) -> *mut Time {
-    if source.is_null() && pacemaker_client::nearest_release().has(Change::NullArgumentsFail) {
+unsafe extern "C-unwind" fn pcmk_copy_time(source: In<Time>) -> *mut Time {
+    if source.is_none() && pacemaker_client::nearest_release().has(Change::NullArgumentsFail) {
         return null_mut();
     }
-    // SAFETY: null or a time
-    give(unsafe { value(source) }.unwrap_or(Time::Undefined))
+    hand_over(source.copied().unwrap_or(Time::Undefined))
 }
 
 /// Frees an object.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_time_free(time: *mut Time) {
-    // SAFETY: null or from `give`; it owns nothing
-    unsafe { libc::free(time.cast()) };
+unsafe extern "C-unwind" fn crm_time_free(time: Option<Owned<Time>>) {
+    drop(time);
 }
 
 /// Parses a period.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_time_parse_period(input: *const c_char) -> *mut CPeriod {
-    // SAFETY: null or a string
-    let input = unsafe { text(input) }.unwrap_or_default();
+unsafe extern "C-unwind" fn crm_time_parse_period(input: Text) -> *mut CPeriod {
+    let input = input.decoded().unwrap_or_default();
     let read = |input: &str| Period::parse(input, &now()).filter(|period| period.is_valid_in(RELEASE));
     let Some(period) = parse(&input, "time period", read) else {
         return fail(Errno::EINVAL, null_mut());
     };
-    give(CPeriod {
-        start: give(Time::Moment(period.start)),
-        end: give(Time::Moment(period.end)),
-        duration: period.span.map_or(null_mut(), |span| give(Time::Duration(span))),
+    hand_over(CPeriod {
+        start: Owned::new(Time::Moment(period.start)),
+        end: Owned::new(Time::Moment(period.end)),
+        duration: period.span.and_then(|span| Owned::new(Time::Duration(span))),
     })
 }
 
 /// Frees a period with its times.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_time_free_period(period: *mut CPeriod) {
-    // SAFETY: null or from malloc(3), like its times
-    unsafe {
-        for time in period.as_ref().into_iter().flat_map(|period| [period.start, period.end, period.duration]) {
-            libc::free(time.cast());
-        }
-        libc::free(period.cast());
-    }
+unsafe extern "C-unwind" fn crm_time_free_period(period: Option<Owned<CPeriod>>) {
+    drop(period);
 }
 
-/// Overwrites an object with another one.
+/// Overwrites an object with another one, which may be the same.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_time_set(target: *mut Time, source: *const Time) {
-    // SAFETY: null or a time
-    if let Some(source) = unsafe { value(source) } {
-        // SAFETY: the same
-        unsafe { set(target, source) };
+unsafe extern "C-unwind" fn crm_time_set(target: In<Cell<Time>>, source: In<Cell<Time>>) {
+    if let (Some(target), Some(source)) = (target, source) {
+        target.set(source.get());
     }
 }
 
 /// Overwrites an object with the local time for seconds since 1970.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_time_set_timet(target: *mut Time, source: *const libc::time_t) {
-    // SAFETY: null or a number
-    if let Some(seconds) = unsafe { source.as_ref() } {
-        // SAFETY: null or a time
-        unsafe { set(target, Time::Moment(local(*seconds))) };
+unsafe extern "C-unwind" fn crm_time_set_timet(target: InOut<Time>, source: In<libc::time_t>) {
+    if let (Some(target), Some(seconds)) = (target, source) {
+        *target = Time::Moment(local(*seconds));
     }
 }
 
 /// Creates the sum of a time and a duration.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_time_add(time: *const Time, duration: *const Time) -> *mut Time {
-    // SAFETY: null or times
-    create(unsafe { value(time).zip(value(duration)) }.map(|(time, duration)| time.plus(duration.in_utc().span())))
+unsafe extern "C-unwind" fn crm_time_add(time: In<Time>, duration: In<Time>) -> *mut Time {
+    create(time.zip(duration).map(|(time, duration)| time.plus(duration.in_utc().span())))
 }
 
 /// Creates the time that is a duration before another one.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_time_subtract(time: *const Time, duration: *const Time) -> *mut Time {
-    // SAFETY: null or times
-    create(unsafe { value(time).zip(value(duration)) }.map(|(time, duration)| time.plus(-duration.in_utc().span())))
+unsafe extern "C-unwind" fn crm_time_subtract(time: In<Time>, duration: In<Time>) -> *mut Time {
+    create(time.zip(duration).map(|(time, duration)| time.plus(-duration.in_utc().span())))
 }
 
 /// Creates the duration from `start` to `end`.
 #[entry(on_panic = null_mut())]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_time_calculate_duration(end: *const Time, start: *const Time) -> *mut Time {
-    // SAFETY: null or times
-    create(unsafe { value(start).zip(value(end)) }.map(|times| match times {
+unsafe extern "C-unwind" fn crm_time_calculate_duration(end: In<Time>, start: In<Time>) -> *mut Time {
+    create(start.copied().zip(end.copied()).map(|times| match times {
         (Time::Moment(start), Time::Moment(end)) => Time::Duration(Span::between(start, end)),
         (start, end) => end.in_utc().plus(-start.in_utc().span()),
     }))
@@ -219,55 +176,48 @@ unsafe extern "C-unwind" fn crm_time_calculate_duration(end: *const Time, start:
 /// Adds seconds.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_time_add_seconds(time: *mut Time, count: c_int) {
-    // SAFETY: null or a time
-    unsafe { lengthen(time, Span { seconds: count.into(), ..Span::default() }) };
+unsafe extern "C-unwind" fn crm_time_add_seconds(time: InOut<Time>, count: c_int) {
+    lengthen(time, Span { seconds: count.into(), ..Span::default() });
 }
 
 /// Adds minutes.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_time_add_minutes(time: *mut Time, count: c_int) {
-    // SAFETY: null or a time
-    unsafe { lengthen(time, Span { seconds: i64::from(count) * 60, ..Span::default() }) };
+unsafe extern "C-unwind" fn crm_time_add_minutes(time: InOut<Time>, count: c_int) {
+    lengthen(time, Span { seconds: i64::from(count) * 60, ..Span::default() });
 }
 
 /// Adds hours.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_time_add_hours(time: *mut Time, count: c_int) {
-    // SAFETY: null or a time
-    unsafe { lengthen(time, Span { seconds: i64::from(count) * 3600, ..Span::default() }) };
+unsafe extern "C-unwind" fn crm_time_add_hours(time: InOut<Time>, count: c_int) {
+    lengthen(time, Span { seconds: i64::from(count) * 3600, ..Span::default() });
 }
 
 /// Adds days.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_time_add_days(time: *mut Time, count: c_int) {
-    // SAFETY: null or a time
-    unsafe { lengthen(time, Span { days: count.into(), ..Span::default() }) };
+unsafe extern "C-unwind" fn crm_time_add_days(time: InOut<Time>, count: c_int) {
+    lengthen(time, Span { days: count.into(), ..Span::default() });
 }
 
 /// Adds weeks.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_time_add_weeks(time: *mut Time, count: c_int) {
-    // SAFETY: null or a time
-    unsafe { lengthen(time, Span { days: i64::from(count) * 7, ..Span::default() }) };
+unsafe extern "C-unwind" fn crm_time_add_weeks(time: InOut<Time>, count: c_int) {
+    lengthen(time, Span { days: i64::from(count) * 7, ..Span::default() });
 }
 
 /// Adds months.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_time_add_months(time: *mut Time, count: c_int) {
-    // SAFETY: null or a time
-    unsafe { lengthen(time, Span { months: count.into(), ..Span::default() }) };
+unsafe extern "C-unwind" fn crm_time_add_months(time: InOut<Time>, count: c_int) {
+    lengthen(time, Span { months: count.into(), ..Span::default() });
 }
 
 /// Adds years.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn crm_time_add_years(time: *mut Time, count: c_int) {
-    // SAFETY: null or a time
-    unsafe { lengthen(time, Span { years: count.into(), ..Span::default() }) };
+unsafe extern "C-unwind" fn crm_time_add_years(time: InOut<Time>, count: c_int) {
+    lengthen(time, Span { years: count.into(), ..Span::default() });
 }

@@ -3,15 +3,20 @@
 use super::event::{Storage, status_of};
 use super::{Api, Daemon, Dispatch, Expect, code_of};
 use crate::runtime::log::is_daemon;
-use capi_ffi::pacemaker::{entry, log, results::describe, text};
+use capi_ffi::pacemaker::results::describe;
+use capi_ffi::pacemaker::{List, entry, log};
+use capi_ffi::{Handle, Text};
 use core_messages::attributes::{self, Change, Failures, Task};
-use core_messages::{client::check_query_reply, exit};
+use core_messages::client::check_query_reply;
+use core_messages::exit;
 use core_xml::Document;
 use glib_sys::GList;
 use nix::errno::Errno;
-use pacemaker_client::{nearest_release, settings::attribute_owner};
+use pacemaker_client::nearest_release;
+use pacemaker_client::settings::attribute_owner;
 use std::ffi::{c_char, c_int, c_uint};
-use std::ptr::{null, null_mut};
+use std::ptr::null_mut;
+use std::rc::Rc;
 use std::time::Duration;
 
 /// `enum pcmk__node_attr_opts`.
@@ -24,13 +29,21 @@ const SETS_DAMPENING: u32 = 1 << 4;
 /// The number of attempts to connect to a daemon that is too busy. Each pause is a second longer than the one before.
 const ATTEMPTS: u64 = 5;
 
-/// `pcmk__attrd_query_pair_t`.
+/// `pcmk__attrd_query_pair_t` in a reply.
 #[derive(Clone, Copy)]
 #[repr(C)]
 struct Pair {
     node: *const c_char,
     name: *const c_char,
     value: *const c_char,
+}
+
+/// `pcmk__attrd_query_pair_t` as an argument.
+#[repr(C)]
+struct GivenPair<'a> {
+    node: Text<'a>,
+    name: Text<'a>,
+    value: Text<'a>,
 }
 
 /// `pcmk__attrd_api_reply_t`.
@@ -64,12 +77,8 @@ pub(super) fn deliver(api: &Api, message: &Document) {
 }
 
 /// Sends a request. Connects if necessary, and without an object only for this request.
-///
-/// # Safety
-/// `api` is null or an object that has not been freed.
-unsafe fn send(api: *const Api, request: &Document, expect: Expect) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    let api = unsafe { Api::of(api) }.unwrap_or_else(|_| Api::new(Daemon::Attributes));
+fn send(api: Option<Rc<Api>>, request: &Document, expect: Expect) -> c_int {
+    let api = api.unwrap_or_else(|| Api::new(Daemon::Attributes));
     let mut result = api.connect(Dispatch::DuringRequest);
     for pause in 0..ATTEMPTS - 1 {
         if let Err(Errno::EAGAIN | Errno::EALREADY) = result {
@@ -84,22 +93,17 @@ unsafe fn send(api: *const Api, request: &Document, expect: Expect) -> c_int {
 }
 
 /// Returns the node that a caller means.
-///
-/// # Safety
-/// `node` is null or a string.
-unsafe fn host(node: *const c_char) -> Option<String> {
-    // SAFETY: the caller's contract, passed on
-    attribute_owner(unsafe { text(node) }, nearest_release())
+fn host(node: Text) -> Option<String> {
+    attribute_owner(node.owned(), nearest_release())
 }
 
 /// Returns the change for a pair, or `None` if that has no name. `common` are the dampening, the set and the user.
-///
-/// # Safety
-/// All texts are null or strings.
-unsafe fn change(pair: &Pair, common: [*const c_char; 3], options: u32) -> Option<Change> {
-    // SAFETY: the caller's contract, passed on
-    let (host, name, value, [dampening, set, user]) =
-        unsafe { (host(pair.node), text(pair.name)?, text(pair.value), common.map(|part| text(part))) };
+fn change(pair: &GivenPair, common: [Text; 3], options: u32) -> Option<Change> {
+    let host = host(pair.node);
+    let name = pair.name.owned()?;
+    let value = pair.value.owned();
+    let [dampening, set, user] = common.map(Text::owned);
+
     let has = |option| options & option != 0;
     let task = match (has(SETS_VALUE), has(SETS_DAMPENING)) {
         (true, true) => Some(Task::UpdateBoth),
@@ -113,124 +117,96 @@ unsafe fn change(pair: &Pair, common: [*const c_char; 3], options: u32) -> Optio
 }
 
 /// Sends changes of one kind and one user in one request.
-///
-/// # Safety
-/// `api` is null or an object that has not been freed.
-unsafe fn update(api: *const Api, changes: &[Change]) -> c_int {
+fn update(api: Option<Rc<Api>>, changes: &[Change]) -> c_int {
     let Some(first) = changes.first() else { return libc::EINVAL };
     let mut request = attributes::update(changes);
     attributes::set_user(&mut request, first.user.as_deref());
-    // SAFETY: the caller's contract, passed on
-    unsafe { send(api, &request, if first.task.is_some() { Expect::Reply } else { Expect::Nothing }) }
+    send(api, &request, if first.task.is_some() { Expect::Reply } else { Expect::Nothing })
 }
-
-// In all of these functions, `api` is null or an object that has not been freed, and texts are null or strings.
 
 /// Asks for an attribute's value on a node, or on all.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk__attrd_api_query(
-    api: *const Api,
-    node: *const c_char,
-    name: *const c_char,
-    _options: u32,
-) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    let (Ok(api), Some(name), host) = (unsafe { (Api::of(api), text(name), host(node)) }) else { return libc::EINVAL };
-    code_of(api.send(&attributes::query(&name, host.as_deref()), Expect::Reply))
+unsafe extern "C-unwind" fn pcmk__attrd_api_query(api: Handle<Api>, node: Text, name: Text, _options: u32) -> c_int {
+    let (Some(api), Some(name)) = (api.state(), name.owned()) else { return libc::EINVAL };
+    code_of(api.send(&attributes::query(&name, host(node).as_deref()), Expect::Reply))
 }
 
 /// Changes an attribute.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk__attrd_api_update(
-    api: *const Api,
-    node: *const c_char,
-    name: *const c_char,
-    value: *const c_char,
-    dampening: *const c_char,
-    set: *const c_char,
-    user: *const c_char,
+    api: Handle<Api>,
+    node: Text,
+    name: Text,
+    value: Text,
+    dampening: Text,
+    set: Text,
+    user: Text,
     options: u32,
 ) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    unsafe { update(api, change(&Pair { node, name, value }, [dampening, set, user], options).as_slice()) }
+    update(api.state(), change(&GivenPair { node, name, value }, [dampening, set, user], options).as_slice())
 }
 
 /// Changes several attributes. Only a daemon does that in one request: a tool on a remote node may talk to an older cluster.
-///
-/// # Safety
-/// `pairs` is a list of `pcmk__attrd_query_pair_t`.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk__attrd_api_update_list(
-    api: *const Api,
-    pairs: Option<&GList>,
-    dampening: *const c_char,
-    set: *const c_char,
-    user: *const c_char,
+    api: Handle<Api>,
+    pairs: List<GivenPair>,
+    dampening: Text,
+    set: Text,
+    user: Text,
     options: u32,
 ) -> c_int {
-    // SAFETY: the caller's contract; the callback may free the object, so it is kept for all requests
-    unsafe {
-        let _kept = Api::of(api);
-        let items = std::iter::successors(pairs, |item| item.next.as_ref());
-        let changes = items.map(|item| change(item.data.cast::<Pair>().as_ref()?, [dampening, set, user], options));
-        let Some(changes) = changes.collect::<Option<Vec<Change>>>().filter(|changes| !changes.is_empty()) else {
-            return libc::EINVAL;
-        };
-        let codes = changes.chunks(if is_daemon() { changes.len() } else { 1 }).map(|changes| update(api, changes));
-        codes.fold(0, |failure, code| if failure == 0 { code } else { failure })
+    let changes: Vec<Change> = pairs.items().filter_map(|pair| change(pair, [dampening, set, user], options)).collect();
+    if changes.is_empty() || changes.len() < pairs.pointers().count() {
+        return libc::EINVAL;
     }
+
+    // The callback may free the object, so one share is kept for all requests.
+    let api = api.state();
+    let requests = changes.chunks(if is_daemon() { changes.len() } else { 1 });
+    let codes = requests.map(|changes| update(api.clone(), changes));
+    codes.fold(0, |failure, code| if failure == 0 { code } else { failure })
 }
 
 /// Removes an attribute's value on a node.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk__attrd_api_delete(
-    api: *const Api,
-    node: *const c_char,
-    name: *const c_char,
-    options: u32,
-) -> c_int {
+unsafe extern "C-unwind" fn pcmk__attrd_api_delete(api: Handle<Api>, node: Text, name: Text, options: u32) -> c_int {
     let options = (options & !SETS_DAMPENING) | SETS_VALUE;
-    // SAFETY: the caller's contract, passed on
-    unsafe { pcmk__attrd_api_update(api, node, name, null(), null(), null(), null(), options) }
+    update(api.state(), change(&GivenPair { node, name, value: Text::NULL }, [Text::NULL; 3], options).as_slice())
 }
 
 /// Removes fail counts.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk__attrd_api_clear_failures(
-    api: *const Api,
-    node: *const c_char,
-    resource: *const c_char,
-    operation: *const c_char,
-    interval: *const c_char,
-    user: *const c_char,
+    api: Handle<Api>,
+    node: Text,
+    resource: Text,
+    operation: Text,
+    interval: Text,
+    user: Text,
     options: u32,
 ) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    unsafe {
-        let [resource, operation, interval, user] = [resource, operation, interval, user].map(|part| text(part));
-        let failures =
-            Failures { host: host(node), resource, operation, interval, user, is_remote: options & IS_REMOTE != 0 };
-        send(api, &failures.document(), Expect::Reply)
-    }
+    let [resource, operation, interval, user] = [resource, operation, interval, user].map(Text::owned);
+    let failures =
+        Failures { host: host(node), resource, operation, interval, user, is_remote: options & IS_REMOTE != 0 };
+    send(api.state(), &failures.document(), Expect::Reply)
 }
 
 /// Removes a node with all its values.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk__attrd_api_purge(api: *const Api, node: *const c_char) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    unsafe { send(api, &attributes::command(Task::RemovePeer, host(node).as_deref()), Expect::Nothing) }
+unsafe extern "C-unwind" fn pcmk__attrd_api_purge(api: Handle<Api>, node: Text) -> c_int {
+    send(api.state(), &attributes::command(Task::RemovePeer, host(node).as_deref()), Expect::Nothing)
 }
 
 /// Has all values written to the CIB.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk__attrd_api_refresh(api: *const Api, node: *const c_char) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    unsafe { send(api, &attributes::command(Task::Refresh, host(node).as_deref()), Expect::Reply) }
+unsafe extern "C-unwind" fn pcmk__attrd_api_refresh(api: Handle<Api>, node: Text) -> c_int {
+    send(api.state(), &attributes::command(Task::Refresh, host(node).as_deref()), Expect::Reply)
 }

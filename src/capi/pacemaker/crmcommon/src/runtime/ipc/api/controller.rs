@@ -3,7 +3,8 @@
 use super::event::{Storage, Zeroed, status_of};
 use super::{Api, Expect, code_of};
 use crate::runtime::ipc::{client_name, own_request};
-use capi_ffi::pacemaker::{entry, text};
+use capi_ffi::pacemaker::entry;
+use capi_ffi::{Handle, Text};
 use core_messages::client::{self, Answer, Call, ControllerAnswer, Fault, HistoryChange};
 use core_messages::controller::{NAME, part, task};
 use core_messages::nodes::NodeKey;
@@ -116,123 +117,93 @@ fn request(task: &str, host: Option<&str>, data: Option<&Document>) -> Document 
 }
 
 /// Sends a request, and counts it until its answer arrives. That may be before this returns.
-///
-/// # Safety
-/// `api` is null or an object that has not been freed.
-unsafe fn ask(api: *const Api, request: &Document) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    code_of(unsafe { Api::of(api) }.and_then(|api| {
-        let count = &api.unanswered;
-        count.set(count.get().saturating_add(1));
-        api.send(request, Expect::Reply).inspect_err(|_| count.set(count.get().saturating_sub(1)))
-    }))
+fn ask(api: Handle<Api>, request: &Document) -> c_int {
+    let Some(api) = api.state() else { return libc::EINVAL };
+    let count = &api.unanswered;
+
+    count.set(count.get().saturating_add(1));
+    code_of(api.send(request, Expect::Reply).inspect_err(|_| count.set(count.get().saturating_sub(1))))
 }
 
 /// Sends a request about a node's resources to the controller that is in charge of it. `nodes` are that node, and the one that
 /// holds the connection to it.
-///
-/// # Safety
-/// `api` is as for [`ask`], and the nodes are null or strings.
-unsafe fn ask_about_node(api: *const Api, task: &str, nodes: [*const c_char; 2], mut data: Document) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    unsafe {
-        let [target, router] = nodes.map(|node| text(node));
-        client::set_target(&mut data, target.as_deref(), router.as_deref());
-        ask(api, &request(task, router.or(target).as_deref(), Some(&data)))
-    }
+fn ask_about_node(api: Handle<Api>, task: &str, nodes: [Text; 2], mut data: Document) -> c_int {
+    let [target, router] = nodes.map(Text::owned);
+    client::set_target(&mut data, target.as_deref(), router.as_deref());
+    ask(api, &request(task, router.or(target).as_deref(), Some(&data)))
 }
 
 /// Creates the data of a request about a resource, from its two names and the standard, provider and name of its agent.
-///
-/// # Safety
-/// The texts are null or strings.
-unsafe fn history_change(resource: [*const c_char; 5], is_only_in_cib: bool) -> Document {
-    // SAFETY: the caller's contract, passed on
-    let texts = resource.map(|part| unsafe { text(part) });
+fn history_change(resource: [Text; 5], is_only_in_cib: bool) -> Document {
+    let texts = resource.map(Text::decoded);
     let [id, long_id, class, provider, agent] = texts.each_ref().map(Option::as_deref);
     HistoryChange { id, long_id, class, provider, agent, is_only_in_cib }.data(std::process::id(), nearest_release())
 }
 
-// In all of these functions, `api` is null or an object that has not been freed, and texts are null or strings.
-
 /// Asks for the state of a node's controller, by default of the DC's.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_controld_api_ping(api: *const Api, host: *const c_char) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    unsafe { ask(api, &request(task::PING, text(host).as_deref(), None)) }
+unsafe extern "C-unwind" fn pcmk_controld_api_ping(api: Handle<Api>, host: Text) -> c_int {
+    ask(api, &request(task::PING, host.decoded().as_deref(), None))
 }
 
 /// Asks about the node with corosync's id, or for 0 about the local one.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_controld_api_node_info(api: *const Api, id: u32) -> c_int {
+unsafe extern "C-unwind" fn pcmk_controld_api_node_info(api: Handle<Api>, id: u32) -> c_int {
     let mut request = request(task::NODE_INFO, None, None);
     if id > 0 {
         NodeKey::Id(id).write(&mut request);
     }
-    // SAFETY: the caller's contract, passed on
-    unsafe { ask(api, &request) }
+    ask(api, &request)
 }
 
 /// Asks for all nodes that the controller knows from corosync.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_controld_api_list_nodes(api: *const Api) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    unsafe { ask(api, &request(task::LIST_NODES, None, None)) }
+unsafe extern "C-unwind" fn pcmk_controld_api_list_nodes(api: Handle<Api>) -> c_int {
+    ask(api, &request(task::LIST_NODES, None, None))
 }
 
 /// Has a node forget and probe all resources.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_controld_api_reprobe(
-    api: *const Api,
-    target: *const c_char,
-    router: *const c_char,
-) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    unsafe { ask_about_node(api, task::REPROBE, [target, router], client::reprobe_data()) }
+unsafe extern "C-unwind" fn pcmk_controld_api_reprobe(api: Handle<Api>, target: Text, router: Text) -> c_int {
+    ask_about_node(api, task::REPROBE, [target, router], client::reprobe_data())
 }
 
 /// Records a failure of a resource on a node.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_controld_api_fail(
-    api: *const Api,
-    target: *const c_char,
-    router: *const c_char,
-    id: *const c_char,
-    long_id: *const c_char,
-    class: *const c_char,
-    provider: *const c_char,
-    agent: *const c_char,
+    api: Handle<Api>,
+    target: Text,
+    router: Text,
+    id: Text,
+    long_id: Text,
+    class: Text,
+    provider: Text,
+    agent: Text,
 ) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    unsafe {
-        ask_about_node(api, task::FAIL, [target, router], history_change([id, long_id, class, provider, agent], false))
-    }
+    ask_about_node(api, task::FAIL, [target, router], history_change([id, long_id, class, provider, agent], false))
 }
 
 /// Removes a resource's history on a node.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_controld_api_refresh(
-    api: *const Api,
-    target: *const c_char,
-    router: *const c_char,
-    id: *const c_char,
-    long_id: *const c_char,
-    class: *const c_char,
-    provider: *const c_char,
-    agent: *const c_char,
+    api: Handle<Api>,
+    target: Text,
+    router: Text,
+    id: Text,
+    long_id: Text,
+    class: Text,
+    provider: Text,
+    agent: Text,
     is_only_in_cib: bool,
 ) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    unsafe {
-        let data = history_change([id, long_id, class, provider, agent], is_only_in_cib);
-        ask_about_node(api, task::DELETE, [target, router], data)
-    }
+    let data = history_change([id, long_id, class, provider, agent], is_only_in_cib);
+    ask_about_node(api, task::DELETE, [target, router], data)
 }
 
 /// Returns the number of requests whose answers the callback has not had yet.

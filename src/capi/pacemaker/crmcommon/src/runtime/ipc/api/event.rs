@@ -66,7 +66,7 @@ pub(super) fn status_of(result: Result<(), Fault<'_>>, daemon: &str) -> u8 {
 /// Zeros must be a valid value of the type.
 pub(super) unsafe trait Zeroed: Sized {
     fn zeroed() -> Self {
-        // SAFETY: the trait's contract
+        // SAFETY: whoever implements the trait promises that zeros are a valid value
         unsafe { std::mem::zeroed() }
     }
 }

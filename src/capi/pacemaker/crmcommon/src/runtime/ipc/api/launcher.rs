@@ -3,12 +3,12 @@
 use super::event::{Storage, Zeroed, status_of};
 use super::{Api, Expect, code_of};
 use crate::runtime::ipc::own_request;
-use capi_ffi::pacemaker::{entry, results::RC_ERROR, text};
+use capi_ffi::pacemaker::entry;
+use capi_ffi::pacemaker::results::RC_ERROR;
+use capi_ffi::{Handle, Text};
 use core_messages::client::{Answer, Call, Fault, LauncherAnswer};
-use core_messages::{
-    controller::task,
-    launcher::{NAME, STOP},
-};
+use core_messages::controller::task;
+use core_messages::launcher::{NAME, STOP};
 use core_types::Change;
 use core_xml::Document;
 use std::ffi::{CStr, c_char, c_int, c_uint};
@@ -84,40 +84,34 @@ pub(super) fn deliver(api: &Api, message: &Document) {
 }
 
 /// Sends a request under a client's name, by default under the program's. pacemakerd recognises sbd by it.
-///
-/// # Safety
-/// `api` is null or an object that has not been freed, and `client` null or a string.
-unsafe fn ask(api: *const Api, task: &str, client: *const c_char) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    let (api, client) = unsafe { (Api::of(api), text(client)) };
+fn ask(api: Handle<Api>, task: &str, client: Text) -> c_int {
+    let Some(api) = api.state() else { return libc::EINVAL };
+    let client = client.decoded();
     let call = Call { task: Some(task), to: Some(NAME), client: client.as_deref(), ..Call::default() };
-    code_of(api.and_then(|api| api.send(&own_request(NAME, call, None), Expect::Reply)))
-}
+    let request = own_request(NAME, call, None);
 
-// In all of these functions, `api` is null or an object that has not been freed, and texts are null or strings.
+    code_of(api.send(&request, Expect::Reply))
+}
 
 /// Asks for pacemakerd's state.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_pacemakerd_api_ping(api: *const Api, client: *const c_char) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    unsafe { ask(api, task::PING, client) }
+unsafe extern "C-unwind" fn pcmk_pacemakerd_api_ping(api: Handle<Api>, client: Text) -> c_int {
+    ask(api, task::PING, client)
 }
 
 /// Asks pacemakerd to stop all daemons.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_pacemakerd_api_shutdown(api: *const Api, client: *const c_char) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    unsafe { ask(api, STOP, client) }
+unsafe extern "C-unwind" fn pcmk_pacemakerd_api_shutdown(api: Handle<Api>, client: Text) -> c_int {
+    ask(api, STOP, client)
 }
 
 /// Returns the state with this name.
 #[entry(on_panic = INVALID)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_pacemakerd_api_daemon_state_text2enum(name: *const c_char) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    state_named(unsafe { text(name) }.as_deref())
+unsafe extern "C-unwind" fn pcmk_pacemakerd_api_daemon_state_text2enum(name: Text) -> c_int {
+    state_named(name.decoded().as_deref())
 }
 
 /// Returns a state's name.

@@ -13,10 +13,12 @@ mod scheduler;
 use super::connection::{Connection, DEFAULT_TIMEOUT};
 use super::own_request;
 use crate::runtime::mainloop::Io;
-use capi_ffi::pacemaker::{call, entry, is_unwinding, log, parse, results, text};
+use capi_ffi::pacemaker::{call, entry, is_unwinding, log, parse, results};
+use capi_ffi::{Handle, Object, Out, Text};
 use core_ipc::Flags;
 use core_messages::client::{self, Call};
-use core_messages::{self as messages, exit, nodes::NodeKey};
+use core_messages::nodes::NodeKey;
+use core_messages::{self as messages, exit};
 use core_types::text::from_bytes;
 use core_xml::Document;
 use nix::errno::Errno;
@@ -110,6 +112,15 @@ struct Api {
     unanswered: Cell<c_uint>,
 }
 
+// SAFETY: `itself` points into the object's own `Rc`, whose share from `pcmk_new_ipc_api()` stays until the user frees it
+unsafe impl Object for Api {
+    type State = Api;
+
+    fn state(&self) -> *const Api {
+        self.itself.as_ptr()
+    }
+}
+
 /// Converts a result to a standard code.
 fn code_of(result: Result<(), Errno>) -> c_int {
     result.map_or_else(|errno| errno as c_int, |()| 0)
@@ -130,15 +141,6 @@ impl Api {
         });
         api.renew_connection();
         api
-    }
-
-    /// Returns a reference to a user's object, so that it outlives the user's callback. `EINVAL` for null.
-    ///
-    /// # Safety
-    /// `api` is null or an object that has not been freed.
-    unsafe fn of(api: *const Api) -> Result<Rc<Api>, Errno> {
-        // SAFETY: the caller's contract
-        unsafe { api.as_ref() }.and_then(|api| api.itself.upgrade()).ok_or(Errno::EINVAL)
     }
 
     fn renew_connection(&self) -> Rc<Connection> {
@@ -297,32 +299,26 @@ impl Api {
     }
 }
 
-// The functions that take an object take null or one that has not been freed.
-
 /// Creates an object that is not connected yet.
-///
-/// # Safety
-/// `place` is null or a place for it.
 #[entry(on_panic = libc::ENOMEM)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_new_ipc_api(place: *mut *const Api, server: c_uint) -> c_int {
-    if place.is_null() {
-        return libc::EINVAL;
-    }
+unsafe extern "C-unwind" fn pcmk_new_ipc_api(place: Out<*const Api>, server: c_uint) -> c_int {
+    let Some(place) = place else { return libc::EINVAL };
     let api = Daemon::of(server).map_or(null(), |daemon| Rc::into_raw(Api::new(daemon)));
-    // SAFETY: the caller's contract
-    unsafe { place.write(api) };
+    place.write(api);
     if api.is_null() { libc::EOPNOTSUPP } else { 0 }
 }
 
 /// Disconnects and frees an object.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_free_ipc_api(api: *const Api) {
-    // SAFETY: the caller's contract; the callback may free an object again while it hears of its end
-    if let Some(api) = unsafe { Api::of(api) }.ok().filter(|api| !api.is_freed.replace(true)) {
+unsafe extern "C-unwind" fn pcmk_free_ipc_api(api: Handle<Api>) {
+    let Some(api) = api.state() else { return };
+
+    // The callback may free the object again while it hears of its end.
+    if !api.is_freed.replace(true) {
         api.disconnect();
-        // SAFETY: the user's reference, which is given up once
+        // SAFETY: the share from `pcmk_new_ipc_api()`, which `is_freed` lets only one call give up
         unsafe { Rc::decrement_strong_count(Rc::as_ptr(&api)) };
     }
 }
@@ -344,10 +340,9 @@ unsafe extern "C-unwind" fn pcmk_register_ipc_callback(
 /// Connects, unless there is a connection.
 #[entry(on_panic = libc::ENOTCONN)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_connect_ipc(api: *const Api, dispatch: c_uint) -> c_int {
+unsafe extern "C-unwind" fn pcmk_connect_ipc(api: Handle<Api>, dispatch: c_uint) -> c_int {
     let dispatch = [Dispatch::MainLoop, Dispatch::OnDemand, Dispatch::DuringRequest].get(dispatch as usize).copied();
-    // SAFETY: the caller's contract, passed on
-    let (Ok(api), Some(dispatch)) = (unsafe { Api::of(api) }, dispatch) else { return libc::EINVAL };
+    let (Some(api), Some(dispatch)) = (api.state(), dispatch) else { return libc::EINVAL };
     let mut result = api.connect(dispatch);
     if !cfg!(pacemaker_3) {
         return code_of(result);
@@ -372,9 +367,8 @@ unsafe extern "C-unwind" fn pcmk_connect_ipc(api: *const Api, dispatch: c_uint) 
 /// Disconnects, and tells the callback.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_disconnect_ipc(api: *const Api) {
-    // SAFETY: the caller's contract, passed on
-    if let Ok(api) = unsafe { Api::of(api) } {
+unsafe extern "C-unwind" fn pcmk_disconnect_ipc(api: Handle<Api>) {
+    if let Some(api) = api.state() {
         api.disconnect();
     }
 }
@@ -397,9 +391,8 @@ unsafe extern "C-unwind" fn pcmk_poll_ipc(api: Option<&Api>, milliseconds: c_int
 /// Passes all waiting answers to the callback.
 #[entry]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_dispatch_ipc(api: *const Api) {
-    // SAFETY: the caller's contract, passed on
-    let Ok(api) = (unsafe { Api::of(api) }) else { return };
+unsafe extern "C-unwind" fn pcmk_dispatch_ipc(api: Handle<Api>) {
+    let Some(api) = api.state() else { return };
     while let Some(connection) = api.connection().filter(|_| !is_unwinding()) {
         match connection.read() {
             Ok(_) => {
@@ -420,13 +413,8 @@ unsafe extern "C-unwind" fn pcmk_ipc_name(api: Option<&Api>, is_for_users: bool)
 }
 
 /// Asks the daemon to forget a node.
-///
-/// # Safety
-/// `name` is null or a string.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
-unsafe extern "C-unwind" fn pcmk_ipc_purge_node(api: *const Api, name: *const c_char, id: u32) -> c_int {
-    // SAFETY: the caller's contract, passed on
-    let (api, name) = unsafe { (Api::of(api), text(name)) };
-    code_of(api.and_then(|api| api.forget_node(name.as_deref(), id)))
+unsafe extern "C-unwind" fn pcmk_ipc_purge_node(api: Handle<Api>, name: Text, id: u32) -> c_int {
+    api.state().map_or(libc::EINVAL, |api| code_of(api.forget_node(name.owned().as_deref(), id)))
 }
