@@ -104,8 +104,7 @@ impl Family {
 
         let exports = list_exports(&modules);
         for symbol in symbols {
-            let declared =
-                self.readers().find_map(|reader| Some((reader, declaration(reader, reader.header, &symbol)?)));
+            let declared = self.readers().find_map(|reader| Some((reader, declaration(reader, &symbol)?)));
             let Some((reader, theirs)) = declared else {
                 findings.undeclared.insert(symbol);
                 continue;
@@ -158,17 +157,13 @@ impl Findings {
     }
 }
 
-/// Returns the type with which a header declares a symbol.
-fn declaration(reader: Reader<'_>, header: &Rc<Module>, symbol: &str) -> Option<Result<Type>> {
-    let blocks = header.items.iter().filter_map(|item| match &**item {
-        Item::ForeignMod(block) => Some(&block.items),
+/// Returns the type with which a reader's header declares a symbol.
+fn declaration(reader: Reader<'_>, symbol: &str) -> Option<Result<Type>> {
+    match reader.header.declaration(symbol)? {
+        ForeignItem::Fn(function) => Some(reader.signature(reader.header, &function.sig)),
+        ForeignItem::Static(variable) => Some(reader.variable(reader.header, &variable.ty)),
         _ => None,
-    });
-    blocks.flatten().find_map(|item| match item {
-        ForeignItem::Fn(function) if function.sig.ident == symbol => Some(reader.signature(header, &function.sig)),
-        ForeignItem::Static(variable) if variable.ident == symbol => Some(reader.variable(header, &variable.ty)),
-        _ => None,
-    })
+    }
 }
 
 /// Returns the functions and variables that these modules export, by their symbols.

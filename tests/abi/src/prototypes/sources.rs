@@ -10,7 +10,7 @@ use std::{
     path::{Path, PathBuf},
     rc::Rc,
 };
-use syn::{Attribute, Expr, Item, Lit, Meta, Token, UseTree, punctuated::Punctuated};
+use syn::{Attribute, Expr, ForeignItem, Item, Lit, Meta, Token, UseTree, punctuated::Punctuated};
 use xtask::Result;
 
 /// A module, without the items that `cfg` leaves out.
@@ -22,6 +22,8 @@ pub(super) struct Module {
     pub(super) items: Vec<Rc<Item>>,
     /// The types and constants among the items, by name. A header has thousands.
     definitions: BTreeMap<String, Rc<Item>>,
+    /// The `extern` block that declares each function and variable, and its position there.
+    declarations: BTreeMap<String, (Rc<Item>, usize)>,
 }
 
 /// What a path names.
@@ -45,8 +47,20 @@ pub(super) struct Sources {
 impl Module {
     fn new(path: Vec<String>, file: PathBuf, items: Vec<Rc<Item>>) -> Rc<Module> {
         let mut definitions = BTreeMap::new();
+        let mut declarations = BTreeMap::new();
         for item in &items {
             let name = match &**item {
+                Item::ForeignMod(block) => {
+                    for (position, declared) in block.items.iter().enumerate() {
+                        let name = match declared {
+                            ForeignItem::Fn(function) => &function.sig.ident,
+                            ForeignItem::Static(variable) => &variable.ident,
+                            _ => continue,
+                        };
+                        declarations.entry(name.to_string()).or_insert_with(|| (Rc::clone(item), position));
+                    }
+                    continue;
+                }
                 Item::Struct(item) => &item.ident,
                 Item::Union(item) => &item.ident,
                 Item::Enum(item) => &item.ident,
@@ -56,7 +70,7 @@ impl Module {
             };
             definitions.entry(name.to_string()).or_insert_with(|| Rc::clone(item));
         }
-        Rc::new(Module { path, file, items, definitions })
+        Rc::new(Module { path, file, items, definitions, declarations })
     }
 
     /// Returns bindgen's output as a module.
@@ -68,6 +82,12 @@ impl Module {
 
     pub(super) fn is_header(&self) -> bool {
         self.path.is_empty()
+    }
+
+    /// Returns the declaration of a function or variable in one of the module's `extern` blocks.
+    pub(super) fn declaration(&self, symbol: &str) -> Option<&ForeignItem> {
+        let (block, position) = self.declarations.get(symbol)?;
+        if let Item::ForeignMod(block) = &**block { block.items.get(*position) } else { None }
     }
 
     /// Returns the type or constant that the module itself defines under this name.
