@@ -1,18 +1,18 @@
 //! The methods of resources (`resource_class_functions`). All kinds have the same ones, which ask the resource's status.
 
 use super::cluster::add_counts;
-use super::{Node, Resource, WorkingSet, resource};
+use super::{Node, Resource, Slot, WorkingSet};
 use crate::attributes::cached_parameters;
 use crate::find::search_of;
 use crate::snapshot::Snapshot;
 use capi_ffi::pacemaker::{List, Table, TextList, c_text, log_line_of, malloc_text};
 use capi_ffi::{In, InOut, Out, Text, entry, write_optional};
-use capi_scheduling::{Filled, find_node};
+use capi_scheduling::{Filled, OwnedXml, ParameterCache, find_node};
 use core_status::{Details, Kind, Markup, NodeIndex, Outline, RscId, Status, View};
 use core_types::{Change, Level};
 use glib_sys::{GFALSE, GList, GTRUE, gboolean};
 use std::ffi::{c_char, c_int, c_long, c_uint, c_void};
-use std::mem::MaybeUninit;
+use std::mem::{MaybeUninit, take};
 use std::ptr::null_mut;
 use std::sync::LazyLock;
 
@@ -133,6 +133,21 @@ fn describe(status: &Status, rsc: RscId, options: c_long) -> String {
     outline.into_text()
 }
 
+/// Frees what a resource owns, and sets these fields to null.
+fn clear(Slot { public: rsc, own_xml }: &mut Slot) {
+    drop([&mut rsc.id, &mut rsc.clone_name, &mut rsc.pending_task].map(take));
+    drop([&mut rsc.running_on, &mut rsc.dangling_migrations].map(take));
+    drop([&mut rsc.children, &mut rsc.fillers].map(take));
+    drop([&mut rsc.known_on, &mut rsc.allowed_nodes].map(take));
+    drop([&mut rsc.meta, &mut rsc.utilization].map(take));
+
+    rsc.parameters = null_mut();
+    rsc.parameter_cache = ParameterCache::default();
+    rsc.xml = null_mut();
+    rsc.ops_xml = null_mut();
+    *own_xml = OwnedXml::default();
+}
+
 /// Returns whether a resource is valid. `cluster_status()` has read it with all its parts, so nothing is left to do.
 #[entry(on_panic = GFALSE)]
 unsafe extern "C-unwind" fn unpack(rsc: Rsc, _set: *mut WorkingSet) -> gboolean {
@@ -233,7 +248,7 @@ pub(crate) unsafe extern "C-unwind" fn free(rsc: Rsc) {
     let Some((snapshot, rsc)) = rsc.and_then(Snapshot::of) else { return };
 
     // SAFETY: structures of the snapshot, to which no other reference exists; the caller gives up their values
-    snapshot.status.resources.visit_tree(rsc, &mut |part| resource::clear(unsafe { &mut *snapshot.slot(part) }));
+    snapshot.status.resources.visit_tree(rsc, &mut |part| clear(unsafe { &mut *snapshot.slot(part) }));
 }
 
 /// Adds the primitives in a resource to the counts of its working set.

@@ -1,4 +1,4 @@
-//! Fills and clears resources.
+//! Fills resources.
 
 use super::node::{node_table, with_own_score, with_score};
 use super::{Resource, Slot, Source, methods, utilization_table};
@@ -9,7 +9,6 @@ use capi_scheduling::{OwnedXml, ParameterCache};
 use core_cib_model::rules::referenced;
 use core_status::{Kind, RscId, Status};
 use std::ffi::{c_int, c_uint};
-use std::mem::take;
 use std::ptr::{NonNull, null_mut};
 use sys_xml::node::{self, XmlNode};
 
@@ -140,19 +139,4 @@ pub(super) unsafe fn fill(source: Source<'_>, id: RscId) {
 /// Returns a resource's cache of parameters.
 pub(crate) fn parameter_cache(slot: &mut Slot) -> &mut ParameterCache {
     &mut slot.public.parameter_cache
-}
-
-/// Frees what a resource owns, and sets these fields to null.
-pub(super) fn clear(Slot { public: rsc, own_xml }: &mut Slot) {
-    drop([&mut rsc.id, &mut rsc.clone_name, &mut rsc.pending_task].map(take));
-    drop([&mut rsc.running_on, &mut rsc.dangling_migrations].map(take));
-    drop([&mut rsc.children, &mut rsc.fillers].map(take));
-    drop([&mut rsc.known_on, &mut rsc.allowed_nodes].map(take));
-    drop([&mut rsc.meta, &mut rsc.utilization].map(take));
-
-    rsc.parameters = null_mut();
-    rsc.parameter_cache = ParameterCache::default();
-    rsc.xml = null_mut();
-    rsc.ops_xml = null_mut();
-    *own_xml = OwnedXml::default();
 }
