@@ -21,6 +21,9 @@ pub(crate) struct Page {
     pub(crate) text: String,
 }
 
+/// The files in `man` for the functions of libcrmcommon that users of Pacemaker's other libraries need.
+pub(crate) const COMMON_PAGES: [&str; 3] = ["crm_xml_init.3", "free_xml.3", "pcmk_strerror.3"];
+
 /// Returns the file in `man` that introduces a library, if there is one.
 pub(crate) fn overview(library: &str) -> Option<&'static str> {
     Some(match library {

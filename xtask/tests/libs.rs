@@ -72,6 +72,7 @@ fn each_abi_of_pacemaker_has_its_own_library_headers_and_pages() {
 
         let names = file_names(prefix.path());
         assert!(names.iter().any(|name| name == soname), "{names:?}");
+        assert!(names.iter().any(|name| name == "free_xml.3"), "{names:?}");
         assert_eq!(names.iter().any(|name| name == "set_standby.3"), has_standby);
 
         let versions = expand(&layout, "pacemaker-cib", "crm/crm.h", "PACEMAKER_VERSION SYSTOLE_VERSION");

@@ -59,6 +59,9 @@ fn items(layout: &Layout, selection: &Selection, built: &Path) -> Result<Vec<Ite
 
     let overviews = selection.libraries.iter().filter_map(|library| manual::overview(library.name));
     let mut written: Vec<String> = overviews.map(str::to_owned).collect();
+    if selection.has_family(PACEMAKER) {
+        written.extend(manual::COMMON_PAGES.map(str::to_owned));
+    }
     for program in &selection.programs {
         items.extend(program_items(layout, program, built.join(program)));
         for name in layout::names(program) {
