@@ -28,7 +28,7 @@ pub use handle_state::HandleState;
 pub use handles::Handles;
 pub use memory::check_memory;
 pub use object::{Backlink, Handle, Object};
-pub use pointers::{bytes, c_str, input, output, set, set_required, set_with};
+pub use pointers::{bytes, c_str, input, output, set, set_required};
 pub use ring::CRingId;
 pub use sys_lock::{Guard, Lock, Spare, Turn, Turns};
 pub use thread::start_thread;

@@ -32,17 +32,6 @@ pub unsafe fn set<T>(pointer: *mut T, value: T) {
     }
 }
 
-/// Creates a result that the caller must free, and writes it to the caller's pointer. Creates nothing for null.
-///
-/// # Safety
-/// As for [`set`].
-pub unsafe fn set_with<T>(pointer: *mut T, create: impl FnOnce() -> T) {
-    if !pointer.is_null() {
-        // SAFETY: not null, and valid for a write by the caller's contract
-        unsafe { pointer.write(create()) }
-    }
-}
-
 /// Writes a result to a caller's pointer. Returns CS_ERR_INVALID_PARAM for null.
 ///
 /// # Safety

@@ -1,6 +1,6 @@
-//! Converts between libxml2's nodes and Systole's documents, and changes nodes in place.
+//! Converts between libxml2's nodes and Systole's documents.
 //!
-//! Changes are not tracked here; see [`crate::live`]. Upstream's libcrmcommon has registered functions with libxml2 that create and
+//! For changes in place, see [`crate::live`]. Upstream's libcrmcommon has registered functions with libxml2 that create and
 //! free its private data for each node. Bytes that are not UTF-8 are kept, and values are encoded so that libcrmcommon can write them. Entities,
 //! which pacemaker's parser never creates, and processing instructions are left out.
 
@@ -10,8 +10,8 @@ use crate::{
     plain,
     tree::Tree,
 };
-use core_types::text::{from_bytes, resolve_stand_ins, to_bytes};
-use core_xml::{Document, Element, relayable};
+use core_types::text::{from_bytes, to_bytes};
+use core_xml::{Document, Element};
 use std::{
     borrow::Cow,
     collections::HashMap,
@@ -75,36 +75,12 @@ pub unsafe fn attributes_of(node: *const XmlNode) -> Option<Document> {
     unsafe { Node::from_ptr(node.cast_mut()) }?.read_attributes()
 }
 
-/// Returns the value of an element's attribute, or `None` if there is no such attribute.
-///
-/// # Safety
-/// As for [`read`]; the text is valid until the attribute is changed.
-#[must_use]
-pub unsafe fn attribute<'a>(node: *const XmlNode, wanted: &str) -> Option<Cow<'a, str>> {
-    // SAFETY: the caller's contract: null or a node
-    let node = unsafe { node.as_ref() }?;
-    if node.type_ != ffi::xmlElementType_XML_ELEMENT_NODE {
-        return None;
-    }
-    let mut at = node.properties.cast_const();
-    // SAFETY: null or an attribute of the element
-    while let Some(attribute) = unsafe { at.as_ref() } {
-        // SAFETY: an attribute's name is a string
-        if unsafe { text(attribute.name) } == wanted {
-            // SAFETY: an attribute of a living tree
-            return Some(unsafe { attribute_value(attribute) });
-        }
-        at = attribute.next;
-    }
-    None
-}
-
 /// Returns an element's name. Empty for other nodes.
 ///
 /// # Safety
 /// As for [`read`].
 #[must_use]
-pub unsafe fn name<'a>(node: *const XmlNode) -> Cow<'a, str> {
+unsafe fn name<'a>(node: *const XmlNode) -> Cow<'a, str> {
     // SAFETY: the caller's contract: null or a node
     match unsafe { node.as_ref() } {
         // SAFETY: an element's name is a string
@@ -133,84 +109,6 @@ pub unsafe fn child(node: *const XmlNode, wanted: Option<&str>) -> Option<NonNul
     None
 }
 
-/// Sets an attribute, or removes it if `value` is `None`.
-///
-/// # Safety
-/// `node` points to an element of a tree that nothing else uses meanwhile.
-pub unsafe fn set_attribute(node: *mut XmlNode, name: &str, value: Option<&str>) {
-    let name = c_text(name);
-    match value.map(|value| c_text(&relayable(value))) {
-        // SAFETY: xmlSetProp(): an element, and texts that end with NUL
-        Some(value) => drop(unsafe { ffi::xmlSetProp(node, name.as_ptr().cast(), value.as_ptr().cast()) }),
-        // SAFETY: xmlUnsetProp(): an element, and a text that ends with NUL
-        None => drop(unsafe { ffi::xmlUnsetProp(node, name.as_ptr().cast()) }),
-    }
-}
-
-/// Replaces an element's attributes and content by those of a document's root. Its name stays, and pointers to it stay valid;
-/// its old content is freed. Returns false without any change if the document nests too deep.
-///
-/// # Safety
-/// As for [`set_attribute`]; no pointers into the element's content are left.
-#[must_use]
-pub unsafe fn overwrite(node: *mut XmlNode, document: &Document) -> bool {
-    let Some(new) = create(document) else { return false };
-    // SAFETY: an element, by the caller's contract
-    let (old_attributes, owner) = unsafe { ((*node).properties, (*node).doc) };
-    let mut names = Vec::new();
-    let mut at = old_attributes.cast_const();
-    // SAFETY: null or an attribute of the element
-    while let Some(attribute) = unsafe { at.as_ref() } {
-        // SAFETY: an attribute's name is a string
-        names.push(unsafe { text(attribute.name) }.into_owned());
-        at = attribute.next;
-    }
-    for name in names {
-        // SAFETY: an element, by the caller's contract
-        unsafe { set_attribute(node, &name, None) };
-    }
-    for attribute in document.attributes(document.root()) {
-        // SAFETY: the same
-        unsafe { set_attribute(node, attribute.name(), Some(attribute.value())) };
-    }
-    // SAFETY: an element; each iteration removes its first child
-    while let Some(child) = NonNull::new(unsafe { (*node).children }) {
-        // SAFETY: xmlUnlinkNode(), xmlFreeNode(): a node of the tree that nothing else uses
-        unsafe {
-            ffi::xmlUnlinkNode(child.as_ptr());
-            ffi::xmlFreeNode(child.as_ptr());
-        }
-    }
-    // SAFETY: an element of this function's own; each iteration removes its first child
-    while let Some(child) = NonNull::new(unsafe { (*new.as_ptr()).children }) {
-        // SAFETY: xmlDocCopyNode(), xmlAddChild(): a living node is copied for the other document and added to its element
-        unsafe {
-            let copy = ffi::xmlDocCopyNode(child.as_ptr(), owner, 1);
-            ffi::xmlAddChild(node, copy);
-            ffi::xmlUnlinkNode(child.as_ptr());
-            ffi::xmlFreeNode(child.as_ptr());
-        }
-    }
-    // SAFETY: the root of this function's own document
-    unsafe { free(new.as_ptr()) };
-    true
-}
-
-/// Adds a copy of a document as the last child of an element. Returns false without any change if the document nests too deep.
-///
-/// # Safety
-/// As for [`set_attribute`].
-#[must_use]
-pub unsafe fn append(parent: *mut XmlNode, document: &Document) -> bool {
-    let Some(new) = create(document) else { return false };
-    // SAFETY: xmlDocCopyNode(), xmlAddChild(): this function's own node is copied for the element's document, and then freed
-    unsafe {
-        ffi::xmlAddChild(parent, ffi::xmlDocCopyNode(new.as_ptr(), (*parent).doc, 1));
-        free(new.as_ptr());
-    }
-    true
-}
-
 /// Frees a node with its content, and its document if it is the root (`free_xml()`). Ignores null.
 ///
 /// # Safety
@@ -229,19 +127,6 @@ pub unsafe fn free(node: *mut XmlNode) {
             ffi::xmlUnlinkNode(node);
             ffi::xmlFreeNode(node);
         }
-    }
-}
-
-/// Returns an attribute's value; empty if it has none.
-///
-/// # Safety
-/// `attribute` is one of a living tree.
-unsafe fn attribute_value<'a>(attribute: &ffi::xmlAttr) -> Cow<'a, str> {
-    // SAFETY: an attribute's content is null or a text
-    match unsafe { attribute.children.as_ref() } {
-        // SAFETY: a text's content is null or a string
-        Some(content) => resolve_stand_ins(unsafe { text(content.content) }),
-        None => Cow::Borrowed(""),
     }
 }
 
@@ -292,9 +177,7 @@ mod tests {
             let read = read_with_nodes(node).unwrap();
             assert_eq!(compact(&read.document), TEXT);
             let inner = read.document.child(read.document.root(), Some("b")).unwrap();
-            assert_eq!(attribute(read.nodes[&inner], "id").as_deref(), Some("i"));
-            assert_eq!(attribute(node, "y").as_deref(), Some("<"));
-            assert_eq!(attribute(node, "z"), None);
+            assert_eq!(child(node, Some("b")).map(NonNull::as_ptr), Some(read.nodes[&inner]));
             assert_eq!(child(node, Some("z")), None);
             assert_eq!(name(child(node, None).unwrap().as_ptr()), "b");
             free(node);
@@ -308,22 +191,18 @@ mod tests {
         // SAFETY: a tree of this test, and texts that end with NUL
         unsafe {
             ffi::xmlSetProp(node, c"x".as_ptr().cast(), c"f\xfcr".as_ptr().cast());
-            let value = attribute(node, "x").unwrap().into_owned();
-            assert_eq!(to_bytes(&value).as_ref(), b"f\xfcr");
-            set_attribute(node, "y", Some(&value));
-            assert_eq!(attribute(node, "y").as_deref(), Some(value.as_str()));
+            let read = read(node).unwrap();
+            assert_eq!(to_bytes(read.attribute(read.root(), "x").unwrap()).as_ref(), b"f\xfcr");
             free(node);
         }
     }
 
     #[test]
-    fn elements_are_overwritten_in_place() {
+    fn a_freed_element_leaves_its_tree() {
         let node = create(&document(TEXT)).unwrap().as_ptr();
         // SAFETY: a tree of this test
         unsafe {
             let inner = child(node, Some("b")).unwrap().as_ptr();
-            assert!(overwrite(inner, &document("<b id=\"j\"><f/><!--g--></b>")));
-            assert_eq!(compact(&read(node).unwrap()), TEXT.replace("\"i\"><d/>", "\"j\"><f/><!--g-->"));
             free(inner);
             assert_eq!(compact(&read(node).unwrap()), "<a x=\"1\" y=\"&lt;\"><!--c--><e/></a>");
             free(node);
