@@ -4,7 +4,7 @@
 use super::{Daemons, Exchange, Wire, each_request, host, hosts, kind, script};
 use crate::edit::{check, parse};
 use core_cib::Cib;
-use core_cib_model::values::DateTime;
+use core_cib_model::values::{DateTime, FenceAction};
 use core_controller::{Action, Agent, ConnectFailure, Controller, Now, RemoteAction, Settings};
 use core_messages::{
     cib::{CallOptions, Command, Operation},
@@ -160,7 +160,7 @@ fn answer_as_fencer(node: usize, id: i32, call: &Call, wire: &mut Wire<(Sender, 
     wire.send((Sender::Fencer, node), fencer::reply_to(&call.document("", id), &FenceResult::success()));
     let fencer::Request::Fence { target, action, .. } = call.request.clone() else { return };
     let (origin, client_name) = (Some(host(node).name), Some(format!("controller.{node}")));
-    let fencing = Fencing { target, action, origin, client_name, ..Fencing::default() };
+    let fencing = Fencing { target, action: FenceAction::of(&action), origin, client_name, ..Fencing::default() };
     let report = Report { fencing, delegate: None, merged: false, is_final: true, result: FenceResult::success() };
     (0..2).for_each(|node| wire.send((Sender::Fencer, node), fencer::fenced(&report)));
 }

@@ -1,5 +1,5 @@
 //! Test doubles for a core's environment: a host for one service, a shell for a whole engine, a system to read corosync.conf
-//! on, a CIB and its schemas, and a network for links.
+//! on, a CIB and its schemas, an administrator who sets each cluster option, and a network for links.
 //!
 //! This crate depends on cores only, so that any core's tests can use it. Special cases belong in the tests.
 #![forbid(unsafe_code)]
@@ -20,6 +20,8 @@ pub mod null_shell;
 mod schemas;
 #[cfg(feature = "engine")]
 mod shared;
+#[cfg(feature = "cib")]
+pub mod spellings;
 #[cfg(feature = "engine")]
 mod transport;
 #[cfg(feature = "engine")]

@@ -6,7 +6,7 @@ use crate::{
     names::{Host, Resource},
     syntax::{self, fields, keywords, settings},
 };
-use core_cib_model::values::parse_interval;
+use core_cib_model::values::parse_timeout;
 use std::time::Duration;
 
 /// What differs between real hosts and simulated ones.
@@ -311,7 +311,7 @@ impl Configuration {
     /// Returns the value of an option that is a time, or `None` if it is not set.
     #[must_use]
     pub fn time_option(&self, name: &str) -> Option<Duration> {
-        Some(Duration::from_millis(parse_interval(self.option(name)?)?.into())).filter(|time| !time.is_zero())
+        parse_timeout(self.option(name)?).filter(|time| !time.is_zero())
     }
 
     /// Returns each resource that another one needs on its host, with the role that it must have, and that other resource.

@@ -3,14 +3,14 @@
 use crate::system::log;
 use core_ais_engine::{Fencing, Server};
 use core_ais_messages::Time;
-use core_cib_model::options::resolve_new_names;
-use core_cib_model::status::names::NODE_STATES;
-use core_cib_model::values::parse_boolean;
+use core_cib_model::{
+    options::{ClusterOptions, FENCING_ENABLED},
+    status::names::NODE_STATES,
+};
 use core_types::Level;
 use nix::errno::Errno;
 use nix::sys::eventfd::{EfdFlags, EventFd};
 use pacemaker_client::{ConnectError, Error, cib, fencer, nearest_release};
-use std::collections::BTreeMap;
 use std::io;
 use std::os::fd::{AsFd, BorrowedFd};
 use std::sync::Arc;
@@ -113,7 +113,7 @@ fn inquire(nodes: &[u32]) -> Result<Vec<(u32, Fencing)>, Unanswered> {
         let is_expected = is_enabled && attribute("expected") == Some("member");
 
         let history = attribute("uname").map(|name| fencer.history(Some(name))).transpose()?.unwrap_or_default();
-        let successes = history.iter().filter(|entry| entry.state == fencer::State::Done && entry.action != "on");
+        let successes = history.iter().filter(|entry| entry.state == fencer::State::Done && !entry.is_unfencing());
         let last_success =
             successes.map(|entry| entry.ended.0.saturating_mul(SECOND).saturating_add(entry.ended.1)).max();
         answers.push((*node, Fencing { last_success, is_expected, is_fabric }));
@@ -121,17 +121,10 @@ fn inquire(nodes: &[u32]) -> Result<Vec<(u32, Fencing)>, Unanswered> {
     Ok(answers)
 }
 
-/// Reads `stonith-enabled`. If several sets have it, the first one counts.
+/// Reads `stonith-enabled` as the controller does.
 fn is_fencing_enabled(cib: &mut cib::Client) -> Result<bool, cib::Error> {
     let Some(section) = cib.search("/cib/configuration/crm_config")? else { return Ok(true) };
 
-    let mut options = BTreeMap::new();
-    for pair in section.children(section.root()).flat_map(|set| section.children(set)) {
-        if let Some((name, value)) = section.attribute(pair, "name").zip(section.attribute(pair, "value")) {
-            options.entry(name.to_owned()).or_insert_with(|| value.to_owned());
-        }
-    }
-    resolve_new_names(&mut options, nearest_release());
-
-    Ok(options.get("stonith-enabled").and_then(|value| parse_boolean(value)).unwrap_or(true))
+    let options = ClusterOptions::in_section(&section, section.root(), &sys_cib::now(), nearest_release());
+    Ok(options.get(FENCING_ENABLED))
 }

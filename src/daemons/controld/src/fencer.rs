@@ -70,7 +70,7 @@ impl Fencer {
 fn message_for_controller(event: Event) -> Option<Notification> {
     match event {
         Event::OtherResult { call, result } => Some(Notification::Result(call.0, result)),
-        Event::TimeoutUpdate { call, seconds, .. } => Some(Notification::Timeout(call.0, seconds)),
+        Event::TimeoutUpdate { call, seconds, .. } => Some(Notification::Timeout(call.0, fencer::decode_time(seconds))),
         Event::Notification { topic, details } => Some(Notification::Event(topic.name().to_owned(), details)),
         Event::OtherNotification { .. } | Event::Finished { .. } => None,
     }

@@ -57,7 +57,10 @@ impl Daemon {
             (false, true) => (WARNINGS, Level::Warning, " (with warnings)"),
             (false, false) => (OTHERS, Level::Notice, ""),
         };
-        let limit = outcome.options.as_ref().and_then(|options| options.text(series.option));
+        let limit = match &outcome.options {
+            Some(options) => options.all.get(series.option),
+            None => series.option.read(None, self.release),
+        };
         let time = sys_pacemaker_daemon::time_of_day().as_secs();
         let mut inputs = self.inputs.borrow_mut();
         let slot = inputs.reserve(&cib, series, limit);

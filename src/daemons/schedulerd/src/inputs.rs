@@ -1,23 +1,22 @@
 //! The files in which the scheduler's inputs are saved, so that users can see later why the cluster did something.
 
 use crate::saver::{Job, Saver, Slot};
-use core_cib_model::options;
-use core_types::Release;
+use core_cib_model::options::{self, OptionKey, SeriesLimit};
 use core_xml::{Document, cib_digest};
 use std::{collections::HashMap, fs, path::PathBuf};
 
 /// A series of files, which starts again when it reaches its limit.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct Series {
     name: &'static str,
-    /// The cluster option with the number of files. -1 means no limit.
-    pub(crate) option: &'static str,
+    /// The cluster option with the number of files.
+    pub(crate) option: OptionKey<SeriesLimit>,
 }
 
 /// Inputs that led to errors, to warnings, and all others.
-pub(crate) const ERRORS: Series = Series { name: "pe-error", option: "pe-error-series-max" };
-pub(crate) const WARNINGS: Series = Series { name: "pe-warn", option: "pe-warn-series-max" };
-pub(crate) const OTHERS: Series = Series { name: "pe-input", option: "pe-input-series-max" };
+pub(crate) const ERRORS: Series = Series { name: "pe-error", option: options::ERROR_SERIES_MAX };
+pub(crate) const WARNINGS: Series = Series { name: "pe-warn", option: options::WARNING_SERIES_MAX };
+pub(crate) const OTHERS: Series = Series { name: "pe-input", option: options::INPUT_SERIES_MAX };
 
 /// The saved inputs.
 pub(crate) struct Inputs {
@@ -35,11 +34,8 @@ impl Inputs {
     }
 
     /// Chooses the file for an input. `limit` is the value of the series' option. Returns `None` if that forbids to save it.
-    pub(crate) fn reserve(&mut self, cib: &Document, series: Series, limit: Option<&str>) -> Option<Slot> {
-        let parse = |limit: &str| limit.parse().ok();
-        let default = || parse(options::find(series.option, Release::OLDEST)?.default);
-        let limit = limit.and_then(parse).or_else(default).unwrap_or(-1);
-        if limit == 0 {
+    pub(crate) fn reserve(&mut self, cib: &Document, series: Series, limit: SeriesLimit) -> Option<Slot> {
+        if limit == SeriesLimit::Nothing {
             self.last = None;
             return None;
         }
@@ -59,7 +55,7 @@ impl Inputs {
         Some(slot)
     }
 
-    fn next_slot(&self, series: Series, limit: i64) -> Slot {
+    fn next_slot(&self, series: Series, limit: SeriesLimit) -> Slot {
         let counter = self.folder.join(format!("{}.last", series.name));
         let stored = || fs::read_to_string(&counter).ok()?.trim().parse().ok();
         let number = self.upcoming.get(&counter).copied().or_else(stored).unwrap_or(0);
@@ -78,10 +74,13 @@ impl Inputs {
     }
 }
 
-/// Returns the number of the next file. It starts again at 0 when it reaches a positive `limit`.
-fn next_number(number: u32, limit: i64) -> u32 {
+/// Returns the number of the next file. It starts again at 0 when it reaches the `limit`.
+fn next_number(number: u32, limit: SeriesLimit) -> u32 {
     let next = number.wrapping_add(1);
-    if limit > 0 && i64::from(next) >= limit { 0 } else { next }
+    match limit {
+        SeriesLimit::Files(count) if next >= count.get() => 0,
+        _ => next,
+    }
 }
 
 #[cfg(test)]
@@ -102,7 +101,7 @@ mod tests {
     fn save(inputs: &mut Inputs, epoch: u32, length: usize) -> PathBuf {
         let mut cib = Document::new("cib");
         cib.set_attribute(cib.root(), "epoch", &epoch.to_string());
-        let slot = inputs.reserve(&cib, OTHERS, None).expect("a file");
+        let slot = inputs.reserve(&cib, OTHERS, SeriesLimit::All).expect("a file");
         let file = slot.file.clone();
         inputs.save(Job { slot, cib, length, time: 0 });
         file
@@ -173,8 +172,9 @@ mod tests {
 
     #[test]
     fn a_full_series_starts_again() {
-        assert_eq!(next_number(3, 5), 4);
-        assert_eq!(next_number(4, 5), 0);
-        assert_eq!(next_number(4, -1), 5);
+        let five = SeriesLimit::Files(5.try_into().unwrap());
+        assert_eq!(next_number(3, five), 4);
+        assert_eq!(next_number(4, five), 0);
+        assert_eq!(next_number(4, SeriesLimit::All), 5);
     }
 }

@@ -1,7 +1,7 @@
 //! This host's agents, which the tools list and run without the cluster.
 
 use core_agents::{
-    Agent, AgentDescription, Backend, Class, Ended, FenceAction, HOST_ARGUMENT, Invocation, Outcome, StartError,
+    Agent, AgentDescription, Backend, Class, Ended, FenceCall, HOST_ARGUMENT, Invocation, Outcome, StartError,
     complete_fence_metadata, is_pacemaker_parameter, unit_agents, unit_exists, unit_file, unit_metadata,
 };
 use core_messages::{
@@ -195,7 +195,7 @@ pub fn validate_device(agent: &str, mut device: BTreeMap<String, String>, timeou
     device.retain(|name, _| name == HOST_ARGUMENT || !is_pacemaker_parameter(name));
     let description = fence_metadata(agent, timeout).ok().and_then(|text| AgentDescription::parse(&text).ok());
     let host_argument = description.map_or("port", |description| description.host_argument());
-    let call = FenceAction { agent, action: "validate-all", target: Some(ANY_TARGET), node_id: None, host_argument };
+    let call = FenceCall { agent, action: "validate-all", target: Some(ANY_TARGET), node_id: None, host_argument };
     run_fence_agent(agent, call.action, &call.parameters(&device, &BTreeMap::new(), &BTreeMap::new()), timeout)
 }
 

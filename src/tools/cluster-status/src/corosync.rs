@@ -100,7 +100,8 @@ fn read_tie_breaker(map: &Cmap<()>, members: &[u32]) -> Option<u32> {
 
 /// Reads the settings that a check needs.
 fn read_facts(map: &Cmap<()>, votes: Votes) -> core_diagnosis::Corosync {
-    let millis = |key: &str| map.number(key).and_then(|millis| i64::try_from(millis).ok());
+    let millis = |key: &str| map.number(key).and_then(|millis| u32::try_from(millis).ok());
+    let time = |millis: u32| Duration::from_millis(millis.into());
     let has_link = |number: &usize| map.text(&format!("nodelist.node.0.ring{number}_addr")).is_some();
     let has_device = map.text("quorum.device.model").is_some();
     core_diagnosis::Corosync {
@@ -109,8 +110,9 @@ fn read_facts(map: &Cmap<()>, votes: Votes) -> core_diagnosis::Corosync {
         detection: ["token", "consensus"]
             .iter()
             .filter_map(|name| millis(&format!("runtime.config.totem.{name}")))
+            .map(time)
             .sum(),
-        device_sync: has_device.then(|| millis("quorum.device.sync_timeout").unwrap_or(QDEVICE_SYNC_TIMEOUT.into())),
+        device_sync: has_device.then(|| time(millis("quorum.device.sync_timeout").unwrap_or(QDEVICE_SYNC_TIMEOUT))),
     }
 }
 

@@ -233,7 +233,7 @@ pub(crate) fn preview(Previewed { preview, verdict, worse, better, caveat }: &Pr
         "disruptions": list(&preview.disruptions, disruption),
         "pending": list(&preview.pending, disruption),
         "calls": list(&preview.calls, |call| {
-            json!({ "resource": call.resource, "task": call.task, "interval": call.interval, "node": call.node })
+            json!({ "resource": call.resource, "task": call.task.name(), "interval": call.interval, "node": call.node })
         }),
         "worse": list(worse, finding),
         "better": list(better, finding),

@@ -6,6 +6,7 @@ use crate::{
 };
 use core_agents::ocf;
 use core_cib_model::{
+    options::CLUSTER_NAME,
     status::OperationEntry,
     values::{DateTime, parse_score},
 };
@@ -216,7 +217,7 @@ impl Report {
             verdict: present.clone().with_risks(None),
             present,
             problem: None,
-            name: status.options.text("cluster-name").unwrap_or("cluster").to_owned(),
+            name: status.options.all.configured(CLUSTER_NAME).unwrap_or("cluster").to_owned(),
             dc: status.dc.map(|dc| status[dc].name.clone()),
             has_quorum: status.options.has_quorum,
             is_fencing_enabled: status.options.fencing_enabled,

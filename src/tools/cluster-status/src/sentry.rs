@@ -19,7 +19,7 @@ use tokio::sync::watch;
 /// Interval between samples, and between attempts to connect.
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(800);
 /// Time to notice a loss below which samples are twice as frequent, so that a node gets one before it is fenced.
-const QUICK_DETECTION: Millis = 6000;
+const QUICK_DETECTION: Duration = Duration::from_secs(6);
 /// Time after which the sentry ticks without a sample.
 const TICK_INTERVAL: Duration = Duration::from_millis(850);
 /// Interval at which the whole state is read while neither the membership nor a link changes.

@@ -17,6 +17,7 @@ use crate::{
     verify::exchange,
 };
 use core_cib::Update;
+use core_cib_model::values::to_millis;
 use core_diagnosis::{
     Check, Surroundings,
     journal::{Moment, Observation, Recorder, Sign, read_agent_runs},
@@ -230,7 +231,8 @@ impl Watcher {
 
     /// Passes something that the cluster has just sent to the recorder, and adds its entries to the journal.
     fn record<T>(&self, pass: impl FnOnce(&mut Recorder, Moment<'_>) -> T) -> T {
-        let detection = self.known.borrow().corosync.as_ref().map(|corosync| corosync.facts.detection);
+        let detection =
+            self.known.borrow().corosync.as_ref().map(|corosync| to_millis(corosync.facts.detection).into());
         let read = |cib: &Document| input_of(self.upgrader.upgrade(cib.clone()), sys_cib::now());
         let (mut recorder, now) = (self.recorder.borrow_mut(), journal::now());
         let result = pass(&mut recorder, Moment { now, detection, read: &read });

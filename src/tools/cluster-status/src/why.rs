@@ -279,7 +279,7 @@ impl Why {
 
     fn tell_awaited(&self, Awaited { node, is_partial, plan }: &Awaited) -> Vec<String> {
         let attempts =
-            self.fencing.iter().filter(|entry| entry.target.eq_ignore_ascii_case(node) && entry.action != "on");
+            self.fencing.iter().filter(|entry| entry.target.eq_ignore_ascii_case(node) && !entry.is_unfencing());
         let since = attempts.take_while(|entry| entry.state != State::Done);
         let mut failed = since.filter(|entry| entry.state == State::Failed);
         let state = failed.next().map_or_else(String::new, |last| {

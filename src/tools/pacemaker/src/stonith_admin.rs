@@ -6,10 +6,10 @@ use crate::{
 };
 use clap::Args;
 use core_agents::ExecStatus;
-use core_cib_model::values::counted;
+use core_cib_model::values::{FenceAction, counted};
 use core_messages::{
     exit,
-    fencer::{Device, Options, Request, code, errno},
+    fencer::{Delay, Device, Options, Request, code, errno},
     results::{Code, rc_to_legacy},
 };
 use core_types::Release;
@@ -166,12 +166,11 @@ impl Tool for Arguments {
         }
 
         match &self {
-            Arguments { fence: Some(node), .. } => self.fence(node, "off"),
-            Arguments { reboot: Some(node), .. } => self.fence(node, "reboot"),
-            Arguments { unfence: Some(node), .. } => self.fence(node, "on"),
+            Arguments { fence: Some(node), .. } => self.fence(node, &FenceAction::Off),
+            Arguments { reboot: Some(node), .. } => self.fence(node, &FenceAction::Reboot),
+            Arguments { unfence: Some(node), .. } => self.fence(node, &FenceAction::On),
             Arguments { confirm: Some(node), .. } => {
-                let request =
-                    Request::Fence { target: node.as_str().into(), action: "off".to_owned(), tolerance: 0, delay: 0 };
+                let request = Request::fence(node.as_str().into(), &FenceAction::Off, Delay::OfDevices);
                 fencing::call(&mut self.connect()?, request, Options::CONFIRMED, 0)
                     .map(drop)
                     .or_fail(format_args!("Couldn't confirm that {node} is off"))
@@ -264,7 +263,7 @@ impl Arguments {
         })
     }
 
-    fn fence(&self, node: &str, action: &str) -> Outcome {
+    fn fence(&self, node: &str, action: &FenceAction) -> Outcome {
         let deadline = Instant::now() + CONNECT_TIMEOUT;
         let fencer = loop {
             match self.try_connect() {
@@ -277,7 +276,7 @@ impl Arguments {
             timeout_seconds: self.timeout,
             tolerance_seconds: self.tolerance.as_secs().try_into().unwrap_or(i32::MAX),
             delay_seconds: self.delay,
-            ..Order::new(node, action)
+            ..Order::new(node, action.name())
         };
         let outcome = fencer.and_then(|fencer| fencing::fence(fencer, &order));
         let outcome = outcome.unwrap_or_else(|error| {
@@ -286,7 +285,7 @@ impl Arguments {
         if outcome.is_success() {
             return Ok(());
         }
-        let (code, verb) = (Code::new(errno::of(&outcome)), if action == "on" { "unfence" } else { "fence" });
+        let (code, verb) = (Code::new(errno::of(&outcome)), if action.is_unfencing() { "unfence" } else { "fence" });
         let reason = outcome.reason.filter(|reason| *reason != code.to_string()).map(|reason| format!(" ({reason})"));
         Err(Failure::new(
             code.exit(),

@@ -113,8 +113,8 @@ const ADMINISTRATION_TRAPS: [Trap; 5] = [
     Trap {
         name: "a timer of 0 fires at once",
         file: "controller/src/options.rs",
-        place: ".filter(|time| «!time.is_zero()»).unwrap_or(",
-        wrong: "true",
+        place: "time if «time.is_zero()» => all.default_of(key)",
+        wrong: "false",
     },
     Trap {
         name: "pacemakerd does not replace a frozen daemon",

@@ -10,7 +10,7 @@ use capi_ffi::pacemaker::{
     ActionCallback, ActionResult, Counted, Observer, OwnedAction, OwnedTable, ResultRecipient, Source, Table,
     TextArray, c_text, call, entry, log,
 };
-use core_agents::{ExecStatus, FenceAction, ocf, output_lines};
+use core_agents::{ExecStatus, FenceCall, ocf, output_lines};
 use core_types::paths::FENCE_AGENTS;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -78,7 +78,7 @@ impl Action {
 
     /// Does the same for a device with these parameters. `ports` has the names that it uses for nodes.
     pub(crate) fn of_device(
-        fence: &FenceAction<'_>,
+        fence: &FenceCall<'_>,
         device: &BTreeMap<String, String>,
         ports: &BTreeMap<String, String>,
         timeout: c_int,
@@ -239,7 +239,7 @@ unsafe extern "C-unwind" fn stonith__action_create(
 ) -> *mut Action {
     let [agent, action, target, host_argument] = [agent, action, target, host_arg].map(Text::decoded);
     let action = action.unwrap_or_default();
-    let fence = FenceAction {
+    let fence = FenceCall {
         agent: &agent.unwrap_or_default(),
         action: &action,
         target: target.as_deref(),

@@ -10,7 +10,7 @@ use crate::results::{legacy_code_of_agent, to_c_result};
 use crate::types::Stonith;
 use capi_ffi::pacemaker::{ActionCallback, OwnedText, ResultRecipient, entry, log, parse, results::legacy_to_rc};
 use capi_ffi::{Handle, InOut, Out, Text, write_optional};
-use core_agents::{AgentDescription, ExecStatus, FenceAction, Outcome, complete_fence_metadata};
+use core_agents::{AgentDescription, ExecStatus, FenceCall, Outcome, complete_fence_metadata};
 use core_messages::fencer::{FenceResult, Supports, code};
 use core_xml::{Document, Form};
 use std::collections::BTreeMap;
@@ -129,7 +129,7 @@ unsafe extern "C-unwind" fn stonith__metadata_async(
     let agent = &agent.owned().unwrap_or_default();
     match Namespace::of_agent(agent, None) {
         Namespace::Program => {
-            let fence = FenceAction { agent, action: METADATA, target: None, node_id: None, host_argument: "port" };
+            let fence = FenceCall { agent, action: METADATA, target: None, node_id: None, host_argument: "port" };
             let action = Rc::new(Action::of_device(&fence, &BTreeMap::new(), &BTreeMap::new(), timeout));
             let Err(code) = action.start(Some(recipient)) else { return 0 };
             report(Outcome::new(code::ERROR, ExecStatus::Error).into());

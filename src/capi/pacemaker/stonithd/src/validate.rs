@@ -10,7 +10,7 @@ use crate::results::legacy_code_of_agent;
 use crate::types::Stonith;
 use capi_ffi::pacemaker::{KeyValue, OwnedText, entry, log};
 use capi_ffi::{Handle, In, Out, Text, write_optional};
-use core_agents::{FenceAction, HOST_ARGUMENT, NO_HOST_ARGUMENT, SECRET, is_pacemaker_parameter};
+use core_agents::{FenceCall, HOST_ARGUMENT, NO_HOST_ARGUMENT, SECRET, is_pacemaker_parameter};
 use core_types::{Change, text::from_vec};
 use std::collections::BTreeMap;
 use std::ffi::{CStr, c_int};
@@ -66,7 +66,7 @@ fn run_validate_all(agent: &str, device: &BTreeMap<String, String>, timeout: c_i
     if passed >= timeout {
         return Validation::failed(-libc::ETIME);
     }
-    let action = FenceAction { agent, action: "validate-all", target: Some(TARGET), node_id: None, host_argument };
+    let action = FenceCall { agent, action: "validate-all", target: Some(TARGET), node_id: None, host_argument };
     let parameters = action.parameters(device, &BTreeMap::new(), &BTreeMap::new());
 
     let result = Action::new(agent, "validate-all", parameters, timeout - passed).run();

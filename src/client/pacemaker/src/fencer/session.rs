@@ -223,8 +223,9 @@ impl Session {
     pub fn handle_notification(&mut self, notification: Notification, now: Instant) -> Event {
         match notification {
             Notification::Result(call, result) => self.handle_result(CallId(call), result),
-            Notification::Timeout(call, seconds) => {
+            Notification::Timeout(call, timeout) => {
                 let call = CallId(call);
+                let seconds = fencer::encode_time(timeout);
                 Event::TimeoutUpdate { call, seconds, limit: self.update_timer(call, seconds, now) }
             }
             Notification::Event(name, details) => match Topic::named(&name) {

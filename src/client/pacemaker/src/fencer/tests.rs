@@ -43,7 +43,7 @@ impl Bench {
     /// Announces a timeout at second 10, and returns the second of the next deadline.
     fn announce(&mut self, call: CallId, seconds: i32) -> Option<u64> {
         let (before, now) = (self.session.deadline(), self.at(10));
-        let event = self.session.handle_message(fencer::total_timeout(call.0, seconds), now);
+        let event = self.session.handle_message(fencer::total_timeout(call.0, fencer::decode_time(seconds)), now);
 
         let after = self.session.deadline();
         let limit = after.filter(|_| after != before).map(|deadline| deadline - now);

@@ -1,6 +1,9 @@
 //! The digests that the scheduler compares with a resource's history, for `crm_resource --digests` and `pcmk_resource_digests()`.
 
-use core_cib_model::{status::names, values::parse_interval};
+use core_cib_model::{
+    status::names,
+    values::{parse_timeout, to_millis},
+};
 use core_status::{Digested, Markup, NodeIndex, RscId, Status, Task, in_hash_order, parameters_digest};
 use core_xml::Escapes;
 use std::{collections::BTreeMap, sync::Arc};
@@ -56,7 +59,8 @@ impl<'a> Digests<'a> {
                 )
             });
         let task = entry.as_ref().map_or(&Task::Start, |entry| &entry.task);
-        let interval = overrides.get("CRM_meta_interval").and_then(|millis| parse_interval(&format!("{millis}ms")));
+        let interval =
+            overrides.get("CRM_meta_interval").and_then(|millis| parse_timeout(&format!("{millis}ms"))).map(to_millis);
         let interval = interval.or(entry.as_ref().map(|entry| entry.interval)).unwrap_or(0);
 
         let Digested { all, public, restart, .. } =

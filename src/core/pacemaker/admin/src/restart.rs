@@ -160,8 +160,5 @@ impl Restart {
 /// Returns the timeout of an operation that does not recur.
 #[must_use]
 pub fn timeout(status: &Status, rsc: RscId, task: &Task) -> Duration {
-    let settings = status.operations(rsc).settings(task.name(), 0, task);
-    Duration::from_millis(
-        settings.meta.get("timeout").and_then(|millis| millis.parse::<u32>().ok()).unwrap_or(0).into(),
-    )
+    status.operations(rsc).settings(task.name(), 0, task).timeout()
 }

@@ -6,13 +6,13 @@
 //!
 //! Entities of a document type are never expanded. The text is decoded already, so a declared encoding has no effect.
 
-use core_cib_model::values::{is_true, parse_millis};
+use core_cib_model::values::{is_true, parse_timeout};
 use quick_xml::{
     Reader, XmlVersion,
     escape::unescape,
     events::{BytesStart, Event},
 };
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, time::Duration};
 
 /// The reason why a text is not an XML document.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -61,8 +61,8 @@ pub struct AgentAction {
     pub is_automatic: bool,
     /// Whether only the node to fence can run it.
     pub is_on_target: bool,
-    /// The least timeout that the agent advises, in milliseconds.
-    pub timeout: Option<i64>,
+    /// The least timeout that the agent advises.
+    pub timeout: Option<Duration>,
 }
 
 /// What an agent's metadata says. Parameters and actions are in the order of the text; those without a name are left out.
@@ -163,7 +163,7 @@ impl Collector {
                 is_listed: self.is_in("actions"),
                 is_automatic: is_set("automatic") || is_set("required"),
                 is_on_target: is_set("on_target"),
-                timeout: attribute(tag, "timeout").and_then(|text| parse_millis(&text)),
+                timeout: attribute(tag, "timeout").and_then(|text| parse_timeout(&text)),
             }),
             _ => {}
         }
@@ -230,7 +230,7 @@ mod tests {
                 is_listed: true,
                 is_automatic: true,
                 is_on_target: true,
-                timeout: Some(120_000),
+                timeout: Some(Duration::from_mins(2)),
             }],
         }
     }

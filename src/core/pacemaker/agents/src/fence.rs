@@ -40,9 +40,9 @@ pub fn is_pacemaker_parameter(name: &str) -> bool {
     PACEMAKER_PARAMETERS.contains(&name) || matches!(of_action(), Some("action" | "timeout" | "retries"))
 }
 
-/// An action of a fence agent.
+/// A call of a fence agent.
 #[derive(Clone, Copy, Debug)]
-pub struct FenceAction<'a> {
+pub struct FenceCall<'a> {
     /// Name of the agent.
     pub agent: &'a str,
     /// Name of the action, such as `off`.
@@ -55,7 +55,7 @@ pub struct FenceAction<'a> {
     pub host_argument: &'a str,
 }
 
-impl FenceAction<'_> {
+impl FenceCall<'_> {
     /// Returns the names and values that the agent reads from standard input, in order. `device` has the configured
     /// parameters, and `ports` maps node names to the device's names for them (`pcmk_host_map`). `old_names` has
     /// the parameters that the agent's metadata replaces, with their new names.
@@ -134,7 +134,7 @@ mod tests {
     }
 
     fn parameters(target: Option<&str>, device: &[(&str, &str)]) -> String {
-        let action = FenceAction { agent: "fence_x", action: "off", target, node_id: Some(5), host_argument: "port" };
+        let action = FenceCall { agent: "fence_x", action: "off", target, node_id: Some(5), host_argument: "port" };
         let parameters = action.parameters(&map(device), &map(&[("n2", "7")]), &map(&[("ipaddr", "ip")]));
         parameters.iter().map(|(name, value)| format!("{name}={value};")).collect()
     }

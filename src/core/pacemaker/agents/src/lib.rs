@@ -30,7 +30,7 @@ pub use codes::{lsb, nagios, ocf};
 pub use description::{AgentAction, AgentDescription, AgentParameter, MetadataError};
 pub use ended::Ended;
 pub use fence::{
-    FENCE_PREFIX, FENCER_LOST, FenceAction, HOST_ARGUMENT, NO_HOST_ARGUMENT, PLUGIN_AGENT, is_pacemaker_parameter,
+    FENCE_PREFIX, FENCER_LOST, FenceCall, HOST_ARGUMENT, NO_HOST_ARGUMENT, PLUGIN_AGENT, is_pacemaker_parameter,
     targets_in,
 };
 pub use fence_metadata::complete_fence_metadata;

@@ -5,7 +5,7 @@ use crate::{
     remotes::Comparison,
     table::{SetResult, Source, Value, key, parse_dampening},
 };
-use core_cib_model::values::{format_millis, parse_interval_in};
+use core_cib_model::values::{format_millis, parse_interval, to_millis};
 use core_messages::{
     attributes::{self, Change, FAIL_COUNT, Failures, LAST_FAILURE, PROTOCOL_ATTRIBUTE, Task, Witnesses},
     election,
@@ -30,7 +30,8 @@ fn matches_failures(failures: &Failures, name: &str, release: Release) -> bool {
         (None, _) => rest.is_empty(),
         (Some((_, interval)), None) => !interval.is_empty() && interval.bytes().all(|byte| byte.is_ascii_digit()),
         (Some((found, interval)), Some(operation)) => {
-            let millis = failures.interval.as_deref().and_then(|text| parse_interval_in(text, release)).unwrap_or(0);
+            let millis =
+                failures.interval.as_deref().and_then(|text| parse_interval(text, release)).map_or(0, to_millis);
             found == operation && interval == millis.to_string()
         }
     }

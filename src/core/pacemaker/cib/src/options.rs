@@ -2,11 +2,10 @@
 
 use crate::section;
 use core_cib_model::{
-    options::{ENABLE_ACL, IPC_LIMIT},
+    options::{ClusterOptions, ENABLE_ACL, IPC_LIMIT},
     rules::{Context, FIRST_OPTION_SET, sets_in},
-    values::{DateTime, is_true},
+    values::DateTime,
 };
-use core_ipc::QUEUE_MAX;
 use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 
@@ -26,15 +25,10 @@ impl Options {
     #[must_use]
     pub fn of(cib: &Document, now: &DateTime) -> Options {
         let sets = property_sets(cib);
-        let properties = merge_properties(cib, &sets, now);
-        let number = |text: &str| text.trim().parse().ok().filter(|limit| *limit > 0);
-        let limit = properties.get(IPC_LIMIT).and_then(|text| number(text));
+        let options = ClusterOptions::new(merge_properties(cib, &sets, now), now.release());
         let vary = sets.iter().any(|set| cib.child(*set, Some("rule")).is_some());
-        Options {
-            access_rules: properties.get(ENABLE_ACL).is_some_and(|text| is_true(text)),
-            ipc_limit: limit.unwrap_or(QUEUE_MAX),
-            vary,
-        }
+
+        Options { access_rules: options.get(ENABLE_ACL), ipc_limit: options.get(IPC_LIMIT) as usize, vary }
     }
 }
 
@@ -110,14 +104,15 @@ mod tests {
 
     #[test]
     fn invalid_limits_are_replaced_by_the_default() {
-        for (value, limit) in [("1000", 1000), ("0", 500), ("-1", 500), ("x", 500)] {
+        for (value, limit) in
+            [("1000", 1000), ("0", 500), ("-1", 500), ("x", 500), ("900 events", 900), ("INFINITY", 500)]
+        {
             assert_eq!(options(&set("a", "0", "cluster-ipc-limit", value)).ipc_limit, limit);
         }
     }
 
     #[test]
     fn the_default_queue_limit_is_the_documented_one() {
-        let documented = core_cib_model::options::find(IPC_LIMIT, core_types::Release::OLDEST).unwrap();
-        assert_eq!(documented.default, QUEUE_MAX.to_string());
+        assert_eq!(options("").ipc_limit, core_ipc::QUEUE_MAX);
     }
 }

@@ -1,14 +1,14 @@
 //! Changes of the CIB, and the requests to the CIB manager that have not been answered.
 
 use crate::{
-    interface::{Settings, parse_count},
+    interface::Settings,
     peers::{Entry, Expected, Health, Peer, Progress},
     timers::{Timer, Timers},
 };
 use bitflags::bitflags;
 use core_cib_model::{
     status::names::{CRMD, DEBUG_ORIGIN, EXPECTED, IN_CCM, JOIN, LRM, LRM_RESOURCES, NODE_STATE, UNAME},
-    values::NodeName,
+    values::{NodeName, parse_count},
 };
 use core_messages::cib::{CallOptions, Command, Operation};
 use core_types::{Change, Now, Release};

@@ -3,15 +3,16 @@
 use crate::operation::Operation;
 use core_agents::ocf;
 use core_cib_model::{
+    options::{self, OptionKey},
     status::names::{MIGRATE_SOURCE, MIGRATE_TARGET, NODE_IN_MAINTENANCE, ON_NODE, OPERATION_KEY},
-    values::{NodeName, pairs_in, parse_interval, parse_score},
+    values::{FenceAction, NodeName, pairs_in, parse_score},
 };
-use core_messages::{controller::TransitionKey, scheduler::ASSUMED_CODE};
+use core_messages::{controller::TransitionKey, fencer::Delay, scheduler::ASSUMED_CODE};
 use core_scheduler_base::graph::{Action, ActionKind, Transition};
 use core_status::{IF_UNREACHABLE, Task, split_operation_key};
-use core_types::leading_integer;
+use core_types::{Release, leading_integer};
 use core_xml::{Document, Element};
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, num::NonZeroU32, time::Duration};
 
 /// Timeout of an action that has none.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
@@ -49,7 +50,7 @@ pub(crate) struct Step {
     pub(crate) is_cib_only: bool,
     /// The resource's id, with the number of a clone's instance.
     instance: String,
-    timeout: Duration,
+    timeout: Option<Duration>,
     start_delay: Duration,
 }
 
@@ -82,12 +83,12 @@ impl Step {
             assumed_code: meta.get(ASSUMED_CODE).and_then(|code| code.parse().ok()),
             is_awaited: !meta.get("op_no_wait").is_some_and(|value| core_cib_model::values::is_true(value)),
             is_failure_ignored: has_meta("on_fail", "ignore"),
-            is_unfencing: has_meta("stonith_action", "on"),
+            is_unfencing: meta.get("stonith_action").is_some_and(|name| FenceAction::of(name).is_unfencing()),
             is_for_unreachable: has_meta(IF_UNREACHABLE, "true"),
             is_guest_arrival: text("operation") == Some(Task::MigrateFrom.name()) && meta.contains_key("container"),
             is_cib_only: text("mode") == Some("cib"),
             instance: of_resource("long-id").or_else(|| of_resource("id")).unwrap_or_default().to_owned(),
-            timeout: millis("timeout"),
+            timeout: Some(millis("timeout")).filter(|time| !time.is_zero()),
             start_delay: millis("start_delay"),
         }
     }
@@ -99,7 +100,7 @@ impl Step {
 
     /// Returns the time after which the start of a connection takes its node for unreachable. The rest is for the unfencing.
     pub(crate) fn time_to_answer(&self) -> Duration {
-        self.start_delay + self.timeout / 4
+        self.start_delay + self.timeout.unwrap_or_default() / 4
     }
 
     /// Returns the id of an operation's resource, which differs for each instance of a clone.
@@ -108,9 +109,9 @@ impl Step {
     }
 }
 
-/// Returns the time that controllers allow an action with this `timeout`. With 0, its executor sets no limit.
-pub(crate) fn allowed_time(timeout: Duration, network_delay: Duration) -> Duration {
-    if timeout.is_zero() { network_delay.max(DEFAULT_TIMEOUT) } else { timeout }
+/// Returns the time that controllers allow an action with this `timeout`. Without one, its executor sets no limit.
+pub(crate) fn allowed_time(timeout: Option<Duration>, network_delay: Duration) -> Duration {
+    timeout.unwrap_or(network_delay.max(DEFAULT_TIMEOUT))
 }
 
 /// Returns an action's meta-attributes, without their prefix.
@@ -118,14 +119,19 @@ fn meta_attributes<'a>(graph: &'a Document, action: &Action) -> BTreeMap<&'a str
     pairs_in(graph, action.element).filter_map(|(name, value)| Some((name.strip_prefix("CRM_meta_")?, value))).collect()
 }
 
+/// Returns a cluster option that the scheduler has copied into a graph, under any of its names.
+fn option_in<T>(graph: &Document, key: OptionKey<T>, release: Release) -> T {
+    key.read(key.option.names().find_map(|name| graph.attribute(graph.root(), name)), release)
+}
+
 /// A transition graph with its limits and timeouts.
 #[derive(Clone, Debug)]
 pub(crate) struct Graph {
     pub(crate) number: i64,
-    /// Maximum number of operations at the same time; 0 for any number.
-    pub(crate) jobs_max: usize,
+    /// Maximum number of operations at the same time; `None` for any number.
+    pub(crate) jobs_max: Option<usize>,
     /// The same for the migrations of one node.
-    pub(crate) migrations_max: usize,
+    pub(crate) migrations_max: Option<usize>,
     /// Fail count after a failed start, and after a failed stop.
     pub(crate) start_failures: i32,
     pub(crate) stop_failures: i32,
@@ -141,22 +147,22 @@ pub(crate) struct Graph {
 
 impl Graph {
     /// Reads a graph. Missing limits and timeouts have defaults.
-    pub(crate) fn read(document: Document) -> Graph {
+    pub(crate) fn read(document: Document, release: Release) -> Graph {
         let text = |name| document.attribute(document.root(), name);
         let number = |name| text(name).and_then(leading_integer).map(|(number, _)| number);
-        let count = |name| number(name).and_then(|count| usize::try_from(count).ok()).unwrap_or(0);
-        let time = |name| text(name).and_then(parse_interval).map(|millis| Duration::from_millis(millis.into()));
+        let limit =
+            |key: OptionKey<Option<NonZeroU32>>| option_in(&document, key, release).map(|limit| limit.get() as usize);
         let failures = |name| text(name).map_or(core_cib_model::values::INFINITY, parse_score);
 
         Graph {
             number: number("transition_id").unwrap_or(-1),
-            jobs_max: count("batch-limit"),
-            migrations_max: count("migration-limit"),
+            jobs_max: limit(options::BATCH_LIMIT),
+            migrations_max: limit(options::MIGRATION_LIMIT),
             start_failures: failures("failed-start-offset"),
             stop_failures: failures("failed-stop-offset"),
             recheck_by: number("recheck-by").filter(|at| *at > 0),
-            network_delay: time("cluster-delay").unwrap_or(DEFAULT_TIMEOUT),
-            fencing_timeout: time("fencing-timeout").or_else(|| time("stonith-timeout")).unwrap_or(DEFAULT_TIMEOUT),
+            network_delay: option_in(&document, options::CLUSTER_DELAY, release),
+            fencing_timeout: option_in(&document, options::FENCING_TIMEOUT, release),
             steps: Transition::read(&document)
                 .actions()
                 .map(|action| (action.id, Step::read(&document, *action)))
@@ -205,9 +211,12 @@ impl Graph {
         let owned = |name| meta.get(name).map(|value| (*value).to_owned());
         Some(FencingOrder {
             target: Some(step.node.as_str()).filter(|node| !node.is_empty())?.into(),
-            action: owned("stonith_action")?,
-            timeout: i32::try_from(self.fencing_timeout.as_secs()).unwrap_or(i32::MAX),
-            delay: meta.get("priority_fencing_delay").and_then(|text| text.parse().ok()).unwrap_or(0),
+            action: FenceAction::of(meta.get("stonith_action")?),
+            timeout: self.fencing_timeout,
+            delay: meta
+                .get("priority_fencing_delay")
+                .and_then(|text| text.parse().ok())
+                .map_or_default(Delay::from_seconds),
             all_digests: owned("digests_all"),
             secure_digests: owned("digests_secure"),
         })
@@ -237,12 +246,9 @@ impl Maintenance {
 #[derive(Clone, Debug)]
 pub(crate) struct FencingOrder {
     pub(crate) target: NodeName,
-    /// `off`, `reboot` or `on`.
-    pub(crate) action: String,
-    /// Timeout in seconds.
-    pub(crate) timeout: i32,
-    /// Delay in seconds.
-    pub(crate) delay: i32,
+    pub(crate) action: FenceAction,
+    pub(crate) timeout: Duration,
+    pub(crate) delay: Delay,
     /// The digests of the unfencing devices' parameters, with and without the private ones.
     pub(crate) all_digests: Option<String>,
     pub(crate) secure_digests: Option<String>,
@@ -251,6 +257,29 @@ pub(crate) struct FencingOrder {
 impl FencingOrder {
     /// Returns whether the order gives the node its access back.
     pub(crate) fn is_unfencing(&self) -> bool {
-        self.action.eq_ignore_ascii_case("on")
+        self.action.is_unfencing()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use core_cib_model::values::DateTime;
+    use core_status::{Input, Status};
+    use test_doubles::spellings::find_options_read_by;
+
+    #[test]
+    fn each_spelling_of_an_option_survives_the_graph() {
+        let noticed = find_options_read_by(|section, release| {
+            let cib = format!("<cib><configuration>{section}</configuration><status/></cib>");
+            let cib = Document::parse(&cib, core_xml::Limits::default()).unwrap();
+            let status = Status::read(Input::new(cib, DateTime::EPOCH, release));
+            let graph = core_scheduler::schedule(status, core_scheduler::Settings::default()).write_graph(0);
+
+            let Graph { jobs_max, migrations_max, network_delay, fencing_timeout, .. } = Graph::read(graph, release);
+            format!("{jobs_max:?} {migrations_max:?} {network_delay:?} {fencing_timeout:?}")
+        });
+
+        assert_eq!(noticed, ["batch-limit", "cluster-delay", "migration-limit", "stonith-timeout"].into());
     }
 }

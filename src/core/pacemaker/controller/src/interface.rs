@@ -5,7 +5,7 @@ use core_agents::ExecStatus;
 use core_messages::{cib::Command, executor, fencer};
 use core_pacemaker_daemon::alerts::Event;
 use core_peers::Host;
-use core_types::{LogLine, Release, leading_integer};
+use core_types::{LogLine, Release};
 use core_xml::Document;
 use std::time::Duration;
 
@@ -46,11 +46,6 @@ pub struct Settings {
     pub cib_timeout: Option<String>,
     /// Default port of remote nodes (`PCMK_remote_port`).
     pub remote_port: Option<String>,
-}
-
-/// Returns the number at the start of an option or setting; 0 if it has none, or a negative one.
-pub(crate) fn parse_count(text: &str) -> u32 {
-    leading_integer(text).map_or(0, |(number, _)| u32::try_from(number.max(0)).unwrap_or(u32::MAX))
 }
 
 /// An event for alert agents.

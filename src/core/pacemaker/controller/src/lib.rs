@@ -63,5 +63,5 @@ pub use core_types::Now;
 pub use interface::{Action, Alert, ConnectFailure, Greeting, RemoteAction, SessionRequest, Settings};
 pub use load::Load;
 pub use operation::Agent;
-pub use options::timeouts;
+pub use options::replaced_timeouts;
 pub use state::State;

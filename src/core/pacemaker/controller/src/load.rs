@@ -1,15 +1,11 @@
 //! How many operations run at the same time (`controld_throttle.c`, 2.1.5). Busy nodes get fewer ones.
 
-use crate::{
-    context::Context,
-    interface::{Settings, parse_count},
-    message::Message,
-    state::State,
-};
+use crate::{context::Context, interface::Settings, message::Message, state::State};
+use core_cib_model::values::parse_count;
 use core_messages::controller::{JOBS_MAX, LOAD, task};
 use core_types::Level;
 use core_xml::Document;
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, num::NonZeroU32};
 
 /// The load of a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -90,9 +86,9 @@ impl Jobs {
     }
 
     /// Returns the maximum number of operations at the same time on this node. `option` is the cluster's option.
-    fn own_max(&self, option: u32) -> u32 {
-        let wanted = self.own_max.unwrap_or(option);
-        if wanted > 0 { wanted } else { 2 * self.cores }
+    fn own_max(&self, option: Option<NonZeroU32>) -> u32 {
+        let wanted = self.own_max.map_or(option, NonZeroU32::new);
+        wanted.map_or(2 * self.cores, NonZeroU32::get)
     }
 
     /// Returns the throttle level for a load: the higher one of CIB manager and processors. `threshold` is
@@ -146,9 +142,9 @@ impl Jobs {
         allowed.max(1) as usize
     }
 
-    /// Returns how many operations may run at the same time in the cluster; 0 for any number. `limit` is `batch-limit`. One
-    /// overloaded node slows the whole cluster down, because its CIB manager has to apply each result.
-    pub(crate) fn total_jobs_max(&self, limit: usize, context: &Context) -> usize {
+    /// Returns how many operations may run at the same time in the cluster; `None` for any number. `limit` is `batch-limit`.
+    /// One overloaded node slows the whole cluster down, because its CIB manager has to apply each result.
+    pub(crate) fn total_jobs_max(&self, limit: Option<usize>, context: &Context) -> Option<usize> {
         let nodes_per_job = match self.nodes.values().map(|throttle| throttle.level).max() {
             Some(level::EXTREME) => 4,
             Some(level::HIGH) => 2,
@@ -156,7 +152,7 @@ impl Jobs {
         };
 
         let reduced = (context.peers.active_count() / nodes_per_job).max(1);
-        if limit == 0 { reduced } else { limit.min(reduced) }
+        Some(limit.map_or(reduced, |limit| limit.min(reduced)))
     }
 }
 
@@ -170,8 +166,8 @@ mod tests {
         let level = |average, cib| jobs.level(Load { average, cib }, 0.8);
         assert_eq!([1.0, 4.0, 5.2, 6.5].map(|average| level(average, 0.0)), [0, 0x1, 0x10, 0x100]);
         assert_eq!([0.5, 0.7, 0.75, 0.9, 1.3].map(|cib| level(0.0, cib)), [0, 0x1, 0x10, 0x100, 0x1000]);
-        assert_eq!(jobs.own_max(0), 8);
-        assert_eq!(jobs.own_max(3), 3);
+        assert_eq!(jobs.own_max(None), 8);
+        assert_eq!(jobs.own_max(NonZeroU32::new(3)), 3);
     }
 
     #[test]
@@ -188,7 +184,7 @@ mod tests {
     fn the_environment_overrides_the_option_also_with_a_value_that_means_the_default() {
         for (text, max) in [("5", 5), ("0", 8), ("-1", 8), ("many", 8)] {
             let jobs = Jobs::new(&Settings { cores: 4, jobs_max: Some(text.to_owned()), ..Settings::default() });
-            assert_eq!(jobs.own_max(3), max, "{text}");
+            assert_eq!(jobs.own_max(NonZeroU32::new(3)), max, "{text}");
         }
     }
 }

@@ -1,14 +1,14 @@
 //! Operations as the DC orders them.
 
 use core_agents::{Class, ExecStatus, ocf};
-use core_cib_model::values::{pairs_in, parse_millis};
+use core_cib_model::values::{pairs_in, parse_timeout};
 use core_messages::controller::{TRANSITION_KEY, TransitionKey};
 use core_status::{Task, operation_key};
 use core_xml::{Document, Element};
-use std::{collections::BTreeMap, rc::Rc};
+use std::{collections::BTreeMap, rc::Rc, time::Duration};
 
-/// Timeout of an operation on a remote connection that has none, in milliseconds.
-const CONNECTION_TIMEOUT: i32 = 20_000;
+/// Timeout of an operation on a remote connection that has none.
+const CONNECTION_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// An agent of resources.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -39,10 +39,9 @@ pub(crate) struct Operation {
     pub(crate) task: Task,
     /// Interval in milliseconds; 0 runs once.
     pub(crate) interval: u32,
-    /// Timeout in milliseconds.
-    pub(crate) timeout: i32,
-    /// Start delay in milliseconds.
-    pub(crate) start_delay: i32,
+    /// Its timeout; `None` if the executor sets no limit.
+    pub(crate) timeout: Option<Duration>,
+    pub(crate) start_delay: Duration,
     /// The [`TransitionKey`] of the action.
     pub(crate) key: Option<String>,
     /// Parameters of the agent, and meta-attributes.
@@ -58,8 +57,8 @@ impl Operation {
             agent: Agent::default(),
             task,
             interval: 0,
-            timeout: 0,
-            start_delay: 0,
+            timeout: None,
+            start_delay: Duration::ZERO,
             key: None,
             parameters: BTreeMap::new(),
         }
@@ -78,21 +77,28 @@ impl Operation {
             parameters,
             ..Operation::new(node, document.id(resource)?, task)
         };
+
         let number = |name: &str| operation.meta(name).and_then(|text| text.parse::<u32>().ok()).unwrap_or(0);
-        let (interval, timeout, delay) = (number("interval"), number("timeout"), number("start_delay"));
+        let time = |name: &str| Duration::from_millis(number(name).into());
+        let interval = number("interval");
         let is_recurring = interval > 0 && !matches!(operation.task, Task::Start | Task::Stop);
-        let own_timeout = operation.parameters.get("pcmk_monitor_timeout");
-        let of_device = own_timeout
-            .filter(|_| is_recurring && operation.agent.class == "stonith" && operation.task == Task::Monitor);
-        let timeout = of_device.and_then(|text| parse_millis(text)?.try_into().ok()).unwrap_or(timeout);
-        let limited = |number: u32| i32::try_from(number).unwrap_or(i32::MAX);
+        let start_delay = time("start_delay");
+
+        // The scheduler has applied a device's own timeout only to its start and its probe.
+        let is_device_monitor = is_recurring && operation.agent.class == "stonith" && operation.task == Task::Monitor;
+        let of_device = if is_device_monitor { operation.parameters.get("pcmk_monitor_timeout") } else { None };
+        let configured = of_device.and_then(|text| parse_timeout(text)).unwrap_or(time("timeout"));
+        let timeout = [configured, time("interval")].into_iter().find(|time| !time.is_zero());
+
         operation.interval = if is_recurring { interval } else { 0 };
-        operation.timeout = limited(if timeout == 0 { interval } else { timeout });
-        if operation.timeout == 0 && operation.is_on_connection() {
-            operation.timeout = CONNECTION_TIMEOUT;
-        }
-        operation.start_delay = limited(delay);
+        operation.timeout = timeout.or(operation.is_on_connection().then_some(CONNECTION_TIMEOUT));
+        operation.start_delay = start_delay;
         Some(operation)
+    }
+
+    /// Returns the timeout of an operation on a connection, which always has one.
+    pub(crate) fn connection_timeout(&self) -> Duration {
+        self.timeout.unwrap_or(CONNECTION_TIMEOUT)
     }
 
     /// Returns whether this operation is one on the connection to a remote node. The controller carries it out itself.

@@ -1,16 +1,13 @@
 //! The cluster's options for controllers (`controld_control.c`, 2.1.5).
 
-use crate::interface::parse_count;
 use core_cib_model::{
-    options::{self, Daemon},
-    rules::{FIRST_OPTION_SET, effective_values, sets_in},
-    values::{DateTime, is_true, parse_interval_in, parse_millis, parse_score},
+    options::{self, ClusterOptions, Daemon, FenceReaction, NoQuorumPolicy, OptionKey, Setting},
+    values::{DateTime, WatchdogTimeout},
 };
 use core_messages::departure::Safeguards;
-use core_status::Input;
 use core_types::{Level, Release};
 use core_xml::Document;
-use std::{collections::BTreeMap, time::Duration};
+use std::{num::NonZeroU32, time::Duration};
 
 /// The section of the CIB with the options.
 pub(crate) const SECTION: &str = "crm_config";
@@ -20,7 +17,8 @@ pub(crate) const SECTION: &str = "crm_config";
 pub(crate) struct Options {
     pub(crate) leader_timeout: Duration,
     pub(crate) election_timeout: Duration,
-    pub(crate) recheck_interval: Duration,
+    /// `cluster-recheck-interval`, unless it is off.
+    pub(crate) recheck_interval: Option<Duration>,
     pub(crate) escalation: Duration,
     pub(crate) integration_timeout: Duration,
     pub(crate) finalization_timeout: Duration,
@@ -31,7 +29,8 @@ pub(crate) struct Options {
     pub(crate) pending_timeout: Option<Duration>,
     /// Load of all processors together that counts as high, as a fraction.
     pub(crate) load_threshold: f64,
-    pub(crate) jobs_max: u32,
+    /// `node-action-limit`, unless the number of cores decides.
+    pub(crate) jobs_max: Option<NonZeroU32>,
     pub(crate) fencing_attempts_max: u32,
     /// Whether the node is reset when it hears that it was fenced.
     pub(crate) resets_when_fenced: bool,
@@ -45,7 +44,7 @@ pub(crate) struct Options {
     pub(crate) has_probes: bool,
     /// Whether fencing is enabled (`stonith-enabled`).
     pub(crate) has_fencing: bool,
-    /// `stonith-watchdog-timeout`, unless it is off.
+    /// The text of `stonith-watchdog-timeout`, unless it is off. Remote nodes get it as the user has written it.
     pub(crate) watchdog_timeout: Option<String>,
     pub(crate) has_cluster_name: bool,
     pub(crate) safeguards: Safeguards,
@@ -61,89 +60,72 @@ impl Default for Options {
     }
 }
 
-/// Returns the valid options in `values` under their current names. Adds log lines about the others to `problems`.
-fn valid_values<'a>(
-    values: &'a BTreeMap<String, String>,
-    release: Release,
-    problems: &mut Vec<(Level, String)>,
-) -> BTreeMap<&'static str, &'a str> {
-    let mut valid = BTreeMap::new();
-    for option in options::of(Daemon::Controller, release) {
+/// Returns log lines about former names and invalid values. The scheduler reports those of its own options.
+fn find_problems(all: &ClusterOptions) -> Vec<(Level, String)> {
+    let mut problems = Vec::new();
+    for Setting { option, name: used, text } in all.settings(Daemon::Controller) {
         let name = option.name;
-        let used = option.former_name.filter(|_| !values.contains_key(name)).unwrap_or(name);
-        let Some(text) = values.get(used) else { continue };
-        if used != name {
+        if option.former_name == Some(used) {
             problems.push((Level::Warning, format!("Cluster option '{used}' is deprecated: call it '{name}'")));
         }
-        if option.accepts(text) {
-            valid.insert(name, text.as_str());
-        } else {
+        if !option.accepts(text) {
             let text = format!("Using default value for cluster option '{name}' because '{text}' is invalid");
             problems.push((Level::Error, text));
         }
     }
-    valid
+    problems
 }
 
-/// Returns the timeouts of elections and joins that a controller would use, with the names of their options.
+/// Returns the value of a timeout. With 0, a wait would either never end or end at once, so that means the default.
+fn timeout(all: &ClusterOptions, key: OptionKey<Duration>) -> Duration {
+    match all.get(key) {
+        time if time.is_zero() => all.default_of(key),
+        time => time,
+    }
+}
+
+/// Returns the names of the timeouts of elections and joins that are set to 0, each with the time that a controller uses instead.
 #[must_use]
-pub fn timeouts(input: &Input) -> Vec<(&'static str, Duration)> {
-    let Some(section) = input.section("crm_config") else { return Vec::new() };
-    let options = Options::new(input.cib.extract(section), &input.now, input.release);
-    vec![
-        ("dc-deadtime", options.leader_timeout),
-        ("election-timeout", options.election_timeout),
-        ("join-integration-timeout", options.integration_timeout),
-        ("join-finalization-timeout", options.finalization_timeout),
-    ]
+pub fn replaced_timeouts(all: &ClusterOptions) -> Vec<(&'static str, Duration)> {
+    let keys = [
+        options::DC_DEADTIME,
+        options::ELECTION_TIMEOUT,
+        options::JOIN_INTEGRATION_TIMEOUT,
+        options::JOIN_FINALIZATION_TIMEOUT,
+    ];
+    keys.into_iter().filter(|key| all.get(*key).is_zero()).map(|key| (key.name(), timeout(all, key))).collect()
 }
 
 impl Options {
     /// Reads the options in `section` that are in effect at a time. Missing and invalid values have their defaults.
     pub(crate) fn new(section: Document, now: &DateTime, release: Release) -> Options {
-        let sets = sets_in(&section, section.root(), "cluster_property_set", FIRST_OPTION_SET);
-        let mut values = effective_values(&section, &sets, &now.for_release(release));
-        options::resolve_new_names(&mut values, release);
-        let mut problems = Vec::new();
-        let valid = valid_values(&values, release, &mut problems);
-        let default = |name: &str| options::find(name, release).map_or("", |option| option.default);
-        let value = |name: &str| valid.get(name).copied().unwrap_or_else(|| default(name));
-        // The scheduler reports invalid values of its own options.
-        let of_scheduler = |name: &str| {
-            let configured = values.get(name).map(String::as_str);
-            options::find(name, release).map(|option| option.value_or_default(configured))
-        };
-        let time = |text: &str| Duration::from_millis(parse_interval_in(text, release).unwrap_or(0).into());
-        // with 0, a wait would either never end or end at once
-        let timeout =
-            |name: &str| Some(time(value(name))).filter(|time| !time.is_zero()).unwrap_or(time(default(name)));
-        let watchdog_timeout = Some(value("stonith-watchdog-timeout")).filter(|text| parse_millis(text) != Some(0));
+        let all = ClusterOptions::in_section(&section, section.root(), now, release);
+        let quorum_policy = all.get(options::NO_QUORUM_POLICY);
+        let uses_watchdog = all.get(options::WATCHDOG_TIMEOUT) != WatchdogTimeout::Off;
 
         Options {
-            pending_timeout: of_scheduler("node-pending-timeout").map(time).filter(|time| !time.is_zero()),
-            leader_timeout: timeout("dc-deadtime"),
-            election_timeout: timeout("election-timeout"),
-            recheck_interval: time(value("cluster-recheck-interval")),
-            escalation: timeout("shutdown-escalation"),
-            integration_timeout: timeout("join-integration-timeout"),
-            finalization_timeout: timeout("join-finalization-timeout"),
-            delay: time(value("transition-delay")),
-            network_delay: of_scheduler("cluster-delay").map_or_default(time),
-            load_threshold: f64::from(parse_count(value("load-threshold"))) / 100.0,
-            jobs_max: parse_count(value("node-action-limit")),
-            fencing_attempts_max: parse_score(value("stonith-max-attempts")).unsigned_abs(),
-            resets_when_fenced: value("fence-reaction").eq_ignore_ascii_case("panic"),
-            ignores_quorum: value("no-quorum-policy").eq_ignore_ascii_case("ignore"),
-            resets_without_quorum: ["suicide", "fence"]
-                .iter()
-                .any(|policy| value("no-quorum-policy").eq_ignore_ascii_case(policy)),
-            locks_at_shutdown: is_true(value("shutdown-lock")),
-            has_probes: of_scheduler("enable-startup-probes").is_some_and(is_true),
-            has_fencing: of_scheduler("stonith-enabled").is_some_and(is_true),
-            watchdog_timeout: watchdog_timeout.map(str::to_owned),
-            has_cluster_name: valid.contains_key("cluster-name"),
-            safeguards: Safeguards::parse(values.get(Safeguards::PROPERTY).map_or("", String::as_str)),
-            problems,
+            pending_timeout: all.get(options::NODE_PENDING_TIMEOUT),
+            leader_timeout: timeout(&all, options::DC_DEADTIME),
+            election_timeout: timeout(&all, options::ELECTION_TIMEOUT),
+            recheck_interval: all.get(options::RECHECK_INTERVAL),
+            escalation: timeout(&all, options::SHUTDOWN_ESCALATION),
+            integration_timeout: timeout(&all, options::JOIN_INTEGRATION_TIMEOUT),
+            finalization_timeout: timeout(&all, options::JOIN_FINALIZATION_TIMEOUT),
+            delay: all.get(options::TRANSITION_DELAY),
+            network_delay: all.get(options::CLUSTER_DELAY),
+            load_threshold: all.get(options::LOAD_THRESHOLD),
+            jobs_max: all.get(options::NODE_ACTION_LIMIT),
+            fencing_attempts_max: all.get(options::FENCING_MAX_ATTEMPTS),
+            resets_when_fenced: all.get(options::FENCING_REACTION) == FenceReaction::Panic,
+            ignores_quorum: quorum_policy == NoQuorumPolicy::Ignore,
+            resets_without_quorum: quorum_policy == NoQuorumPolicy::Suicide,
+            locks_at_shutdown: all.get(options::SHUTDOWN_LOCK),
+            has_probes: all.get(options::ENABLE_STARTUP_PROBES),
+            has_fencing: all.get(options::FENCING_ENABLED),
+            watchdog_timeout: uses_watchdog.then(|| all.spelling(options::WATCHDOG_TIMEOUT).to_owned()),
+            has_cluster_name: all.configured(options::CLUSTER_NAME).is_some(),
+            safeguards: Safeguards::of(&all),
+            problems: find_problems(&all),
             section,
         }
     }
@@ -152,6 +134,7 @@ impl Options {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use test_doubles::spellings::find_options_read_by;
 
     fn options_in(sets: &str) -> Options {
         let section = Document::parse(&format!("<{SECTION}>{sets}</{SECTION}>"), core_xml::Limits::default());
@@ -205,7 +188,9 @@ mod tests {
             options;
         let timeouts = [leader_timeout, election_timeout, escalation, integration_timeout, finalization_timeout];
         assert_eq!(timeouts.map(|timeout| timeout.as_secs()), [20, 120, 1200, 180, 1800]);
-        assert!(options.recheck_interval.is_zero() && options.delay.is_zero() && options.watchdog_timeout.is_none());
+        assert_eq!(options.recheck_interval, None);
+        assert_eq!(options.delay, Duration::ZERO);
+        assert_eq!(options.watchdog_timeout, None);
     }
 
     #[test]
@@ -229,7 +214,7 @@ mod tests {
             </cluster_property_set>";
         let options = options_in(sets);
         assert!(!options.resets_without_quorum);
-        assert_eq!(options.jobs_max, 2);
+        assert_eq!(options.jobs_max, NonZeroU32::new(2));
     }
 
     #[test]
@@ -241,5 +226,25 @@ mod tests {
         };
         let expected = [[false; 3], [true, false, false], [true, true, false], [true; 3]];
         assert_eq!(["2.1.6", "2.1.7", "3.0.1", "3.0.2"].map(read), expected);
+    }
+
+    #[test]
+    fn the_controller_reads_each_spelling_of_its_options() {
+        let noticed = find_options_read_by(|section, release| {
+            let section = Document::parse(section, core_xml::Limits::default()).unwrap();
+            let options = Options::new(section, &DateTime::EPOCH, release);
+
+            // This is what its own check and the executors of remote nodes make of the text.
+            let watchdog = options.watchdog_timeout.as_deref().map(WatchdogTimeout::parse);
+            let section = Document::new(SECTION);
+            format!("{watchdog:?} {:?}", Options { watchdog_timeout: None, problems: Vec::new(), section, ..options })
+        });
+
+        // The DC writes these itself.
+        let unread =
+            [options::DC_VERSION, options::CLUSTER_INFRASTRUCTURE, options::CLUSTER_NAME].map(|key| key.name());
+        for option in options::of(Daemon::Controller, Release::OLDEST) {
+            assert_eq!(noticed.contains(option.name), !unread.contains(&option.name), "{}", option.name);
+        }
     }
 }

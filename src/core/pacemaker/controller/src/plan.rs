@@ -310,13 +310,14 @@ pub(crate) fn plan_after_delay(context: &mut Context) {
 /// Starts the timer of an idle DC. `recheck_by` is the time that the scheduler has named, in seconds since 1970. A
 /// controller that is to stop wakes up to repeat its request.
 pub(crate) fn schedule_recheck(recheck_by: Option<i64>, context: &mut Context) {
-    let interval = context.options.recheck_interval;
-    let until = recheck_by.map(|at| u64::try_from(at - context.now.epoch).unwrap_or(0));
-    let until = until.map(|seconds| Duration::from_secs(seconds).max(Duration::from_millis(500)));
-    let wait = if context.is_stopping { stop::REPEAT_INTERVAL } else { interval.min(until.unwrap_or(interval)) };
+    if context.is_stopping {
+        context.start_timer(Timer::Recheck, stop::REPEAT_INTERVAL);
+        return;
+    }
 
     // An interval of 0 also turns off the times that the scheduler names.
-    if !wait.is_zero() {
-        context.start_timer(Timer::Recheck, wait);
-    }
+    let Some(interval) = context.options.recheck_interval else { return };
+    let until = recheck_by.map(|at| u64::try_from(at - context.now.epoch).unwrap_or(0));
+    let until = until.map(|seconds| Duration::from_secs(seconds).max(Duration::from_millis(500)));
+    context.start_timer(Timer::Recheck, interval.min(until.unwrap_or(interval)));
 }

@@ -3,7 +3,7 @@
 //!
 //! A command must work as printed, also with upstream's tools. `make status ONLY=advice` runs each one.
 
-use core_cib_model::values::parse_millis;
+use core_cib_model::{options::FENCING_TIMEOUT, values::FenceAction};
 use core_scheduler::{Bond, Chapter, Ground, Motive, NodeState, enumerate};
 use core_status::Status;
 use std::borrow::Cow;
@@ -12,7 +12,7 @@ use std::borrow::Cow;
 const FENCE_HANDLER: &str = "drbd-fence-by-handler";
 
 /// The seconds that `stonith_admin` allows for a fencing by default.
-const ADMIN_TIMEOUT: i64 = 120;
+const ADMIN_TIMEOUT: u64 = 120;
 
 /// What restores the quorum.
 pub(crate) const QUORUM: &str = "Start the missing nodes, or add a node or a quorum device";
@@ -37,20 +37,24 @@ pub fn shell_word(text: &str) -> Cow<'_, str> {
 /// Returns the command that fences a node as the cluster would.
 pub(crate) fn fence_command(status: &Status, node: &str) -> String {
     let mut arguments = shell_word(node).into_owned();
-    let timeout = status.options.text("stonith-timeout").and_then(parse_millis).unwrap_or(0) / 1000;
+    let timeout = status.options.all.get(FENCING_TIMEOUT).as_secs();
     if timeout > ADMIN_TIMEOUT {
         arguments += &format!(" --timeout {timeout}");
     }
 
-    match status.options.fence_action.as_str() {
-        "off" => format!("stonith_admin --fence {arguments}"),
+    match status.options.fence_action {
+        FenceAction::Off => format!("stonith_admin --fence {arguments}"),
         _ => format!("stonith_admin --reboot {arguments}"),
     }
 }
 
 /// Returns what [`fence_command`] does to a node, as a verb with its object.
 pub(crate) fn fence_effect(status: &Status, node: &str) -> String {
-    if status.options.fence_action == "reboot" { format!("power-cycle {node}") } else { format!("power {node} off") }
+    if status.options.fence_action == FenceAction::Reboot {
+        format!("power-cycle {node}")
+    } else {
+        format!("power {node} off")
+    }
 }
 
 /// Returns what to do about a node whose last fencing has failed.

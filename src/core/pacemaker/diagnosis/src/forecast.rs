@@ -2,7 +2,7 @@
 
 use crate::plan;
 use core_scheduler::{Plan, Simulation, Step};
-use core_status::{Input, NodeIndex, Role, RscFlags, RscId, Status};
+use core_status::{Input, NodeIndex, Role, RscFlags, RscId, Status, Task};
 use core_xml::Document;
 use std::{collections::BTreeMap, fmt};
 
@@ -15,7 +15,7 @@ pub struct Call {
     /// The resource.
     pub resource: String,
     /// The action, such as `start`.
-    pub task: String,
+    pub task: Task,
     /// The interval in milliseconds; 0 for an action that does not recur.
     pub interval: u32,
     /// The node.
@@ -26,7 +26,7 @@ impl fmt::Display for Call {
     fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Call { resource, task, interval, node } = self;
         match interval {
-            0 if task == "monitor" => write!(to, "probe {resource} on {node}"),
+            0 if *task == Task::Monitor => write!(to, "probe {resource} on {node}"),
             0 => write!(to, "{task} {resource} on {node}"),
             _ => write!(to, "{task} {resource} on {node} every {} s", f64::from(*interval) / 1000.0),
         }
@@ -137,14 +137,14 @@ impl Forecast {
             for step in steps {
                 match step {
                     // the executor does these itself
-                    Step::Resource { task, .. } if task == "cancel" || task == "delete" => {}
+                    Step::Resource { task: Task::Cancel | Task::Delete, .. } => {}
                     Step::Resource { rsc, task, interval, node } => {
                         let resources = &plan.status().resources;
                         let resource =
                             resources.find(&rsc).map_or(rsc, |found| resources.printable_id(found).to_owned());
                         forecast.calls.push(Call { resource, task, interval, node });
                     }
-                    Step::Fencing { node, action } if action != "on" && !forecast.fenced.contains(&node) => {
+                    Step::Fencing { node, action } if !action.is_unfencing() && !forecast.fenced.contains(&node) => {
                         forecast.fenced.push(node);
                     }
                     _ => {}

@@ -10,7 +10,7 @@
 //! Left to sbd: the reset, when it has not seen the node online in the CIB for its timeout.
 
 use core_agents::ocf;
-use core_cib_model::values::parse_millis;
+use core_cib_model::values::{Task, WatchdogTimeout};
 use core_messages::{
     executor::{Operation, options},
     launcher::{self, Health},
@@ -65,7 +65,8 @@ impl Guard {
 
     /// Records a check with these option bits. It has `stonith-watchdog-timeout` only if that applies to this node.
     pub(crate) fn handle_check(&mut self, timeout: Option<&str>, bits: i32) {
-        self.is_needed = timeout.is_some_and(|text| parse_millis(text) != Some(0)) && bits & options::UNGUARDED == 0;
+        let is_on = timeout.is_some_and(|text| WatchdogTimeout::parse(text) != WatchdogTimeout::Off);
+        self.is_needed = is_on && bits & options::UNGUARDED == 0;
     }
 
     /// Returns whether to prompt the controller for a check now. Systole's, which announces its mode, sends checks unasked.
@@ -108,12 +109,12 @@ impl Guard {
     }
 
     /// Records what the OCF exit code of an action says about its resource.
-    pub(crate) fn handle_result(&mut self, resource: &str, action: &str, is_recurring: bool, code: i32) {
+    pub(crate) fn handle_result(&mut self, resource: &str, action: &Task, is_recurring: bool, code: i32) {
         let is_stopped = match (action, code) {
-            ("notify" | "meta-data" | "validate-all", _) => return,
-            ("stop", ocf::OK) | ("monitor", ocf::NOT_RUNNING) => true,
+            (Task::Notify | Task::MetaData | Task::Validate, _) => return,
+            (Task::Stop, ocf::OK) | (Task::Monitor, ocf::NOT_RUNNING) => true,
             // the cluster does not stop a resource after such a probe
-            ("monitor", ocf::NOT_INSTALLED | ocf::INVALID_PARAMETER) => !is_recurring,
+            (Task::Monitor, ocf::NOT_INSTALLED | ocf::INVALID_PARAMETER) => !is_recurring,
             _ => false,
         };
         if self.active.len() >= ACTIVE_MAX {
@@ -144,7 +145,7 @@ mod tests {
     fn is_released_after(results: &[(&str, bool, i32)]) -> bool {
         let mut guard = Guard { is_needed: true, ..Guard::default() };
         for (action, is_recurring, code) in results {
-            guard.handle_result("r", action, *is_recurring, *code);
+            guard.handle_result("r", &Task::of(action), *is_recurring, *code);
         }
         guard.handle_departure(Workload::Idle);
         guard.is_released()
@@ -178,7 +179,7 @@ mod tests {
             ([cancel, run], Workload::Idle, false),
         ] {
             let mut guard = Guard { is_needed: true, ..Guard::default() };
-            guard.handle_result("r", "start", false, ocf::OK);
+            guard.handle_result("r", &Task::Start, false, ocf::OK);
             requests.iter().for_each(|(operation, bits)| guard.handle_request(*operation, *bits));
             assert!(!guard.is_released());
 
@@ -191,7 +192,8 @@ mod tests {
     fn a_node_with_too_many_active_resources_stays_guarded() {
         let mut guard = Guard { is_needed: true, ..Guard::default() };
         for action in ["start", "stop"] {
-            (0..=ACTIVE_MAX).for_each(|number| guard.handle_result(&number.to_string(), action, false, ocf::OK));
+            (0..=ACTIVE_MAX)
+                .for_each(|number| guard.handle_result(&number.to_string(), &Task::of(action), false, ocf::OK));
         }
         guard.handle_departure(Workload::Idle);
         assert_eq!((guard.active.len(), guard.is_released()), (ACTIVE_MAX, false));

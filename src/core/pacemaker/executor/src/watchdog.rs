@@ -1,7 +1,7 @@
 //! Checks whether self-fencing by a watchdog works as the cluster assumes (`pcmk__valid_sbd_timeout()`). If it
 //! does not, the node must not run resources: its peers would consider it dead while it is still running.
 
-use core_cib_model::values::{parse_millis, watchdog_timeout};
+use core_cib_model::values::{WatchdogTimeout, parse_timeout};
 use core_types::Level;
 
 /// Checks `stonith-watchdog-timeout` (`value`) against sbd's timeout (`sbd`). Returns a log line's level and text, and
@@ -12,23 +12,26 @@ pub fn check_watchdog_timeout(
     sbd: Option<&str>,
     runs: impl FnOnce() -> bool,
 ) -> (Level, String, bool) {
-    let sbd_timeout = sbd.and_then(parse_millis).unwrap_or(-1);
-    let timeout = watchdog_timeout(value, sbd);
-    if timeout == 0 {
+    let Some(timeout) = value.and_then(|value| WatchdogTimeout::parse(value).resolve(sbd)) else {
         let value = value.unwrap_or("default");
         let text = format!("Watchdog may be enabled but stonith-watchdog-timeout is disabled ({value})");
         return (Level::Debug, text, true);
-    }
+    };
+
     let shown = value.unwrap_or("auto");
     if !runs() {
         let text = format!("Shutting down: stonith-watchdog-timeout configured ({shown}) but SBD not active");
         return (Level::Emergency, text, false);
     }
-    if timeout < sbd_timeout {
-        let text = format!("Shutting down: stonith-watchdog-timeout ({shown}) too short (must be >{sbd_timeout}ms)");
+
+    // Upstream's log has -1 for a timeout that is missing or invalid.
+    let sbd_timeout = sbd.and_then(parse_timeout);
+    let sbd_millis = sbd_timeout.map_or_else(|| "-1".to_owned(), |time| time.as_millis().to_string());
+    if Some(timeout) < sbd_timeout {
+        let text = format!("Shutting down: stonith-watchdog-timeout ({shown}) too short (must be >{sbd_millis}ms)");
         return (Level::Emergency, text, false);
     }
-    let text = format!("Watchdog configured with stonith-watchdog-timeout {shown} and SBD timeout {sbd_timeout}ms");
+    let text = format!("Watchdog configured with stonith-watchdog-timeout {shown} and SBD timeout {sbd_millis}ms");
     (Level::Info, text, true)
 }
 

@@ -1,7 +1,8 @@
 //! What a fence agent gets: the action, its target and the device's parameters, one per line of its standard input.
 
 use crate::device::Device;
-use core_agents::{FenceAction, SECRET, StartError};
+use core_agents::{FenceCall, SECRET, StartError};
+use core_cib_model::values::FenceAction;
 use core_types::{Level, LogLine, paths::FENCE_AGENTS, text::to_bytes};
 
 /// A run of a fence agent.
@@ -60,25 +61,25 @@ pub(crate) fn base_name(name: &str) -> &str {
 /// Creates the run of a device's agent (`make_args()`). `node_id` is the target's if the agent needs it.
 pub(crate) fn agent_for(
     device: &Device,
-    action: &str,
+    action: &FenceAction,
     target: Option<&str>,
     node_id: Option<u32>,
     lines: &mut Vec<LogLine>,
 ) -> Agent {
     // A client may be allowed to fence, but not to change devices. A line such as `password_script=` would make it root.
     let one_line = |text: &str| text.replace('\n', "\\n");
-    let (action, target) = (&one_line(action), target.map(one_line));
+    let (action, target) = (&one_line(action.name()), target.map(one_line));
     let target = target.as_deref();
 
     let (own, kind) = (&device.parameters, &device.definition.agent);
     if let (Some(target), Some(id)) = (target, node_id) {
-        let action = own.action(action);
+        let action = own.action(&FenceAction::of(action));
         let text = format!("Passing '{id}' as nodeid with fence action '{action}' targeting {target}");
         lines.push(LogLine::new(Level::Info, "make_args", text));
     }
     let host_argument = device.default_host_argument();
     let port = target.and_then(|target| Some((target.to_owned(), device.port(target)?.to_owned())));
-    let run = FenceAction { agent: kind, action, target, node_id, host_argument };
+    let run = FenceCall { agent: kind, action, target, node_id, host_argument };
     let parameters = run.parameters(own.all(), &port.into_iter().collect(), &device.features.old_names);
     Agent { path: agent_path(kind), device: device.definition.id.clone(), parameters }
 }
@@ -92,7 +93,7 @@ mod tests {
     fn input(parameters: &[(&str, &str)], supports: Supports, target: Option<&str>) -> String {
         let mut device = device("fence_x", parameters);
         device.features.supports = supports;
-        let agent = agent_for(&device, "off", target, None, &mut Vec::new());
+        let agent = agent_for(&device, &FenceAction::Off, target, None, &mut Vec::new());
         let read = |name: &str| (name == "password").then(|| b"se\xffcret".to_vec());
         String::from_utf8_lossy(&agent.input(read).unwrap()).into_owned()
     }
@@ -119,7 +120,7 @@ mod tests {
     #[test]
     fn secrets_replace_their_placeholders() {
         assert_eq!(input(&[("password", SECRET)], Supports::PORT, None), "password=se\u{fffd}cret\naction=off\n");
-        let agent = agent_for(&device("fence_x", &[("key", SECRET)]), "off", None, None, &mut Vec::new());
+        let agent = agent_for(&device("fence_x", &[("key", SECRET)]), &FenceAction::Off, None, None, &mut Vec::new());
         assert_eq!(agent.input(|_| None), Err(StartError::NoSecrets));
     }
 
@@ -132,7 +133,8 @@ mod tests {
 
     #[test]
     fn a_request_cannot_add_parameters() {
-        let agent = agent_for(&device("fence_x", &[]), "off\na=1", Some("n1\nb=2"), None, &mut Vec::new());
+        let agent =
+            agent_for(&device("fence_x", &[]), &FenceAction::of("off\na=1"), Some("n1\nb=2"), None, &mut Vec::new());
         assert_eq!(agent.input(|_| None).unwrap(), b"nodename=n1\\nb=2\nport=n1\\nb=2\naction=off\\na=1\n");
     }
 
@@ -145,7 +147,7 @@ mod tests {
     fn later_releases_add_fewer_parameters() {
         let device = |release: &str, parameters| device_in(release.parse().unwrap(), "fence_x", parameters);
         let input = |device: Device| {
-            let agent = agent_for(&device, "off", Some("n1"), None, &mut Vec::new());
+            let agent = agent_for(&device, &FenceAction::Off, Some("n1"), None, &mut Vec::new());
             String::from_utf8(agent.input(|_| None).unwrap()).unwrap()
         };
         assert_eq!(input(device("2.1.11", &[])), "nodename=n1\nport=n1\naction=off\n");

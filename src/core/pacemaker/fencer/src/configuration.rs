@@ -5,7 +5,11 @@
 
 use crate::levels::NodeAttributes;
 use crate::{Settings, WATCHDOG_DEVICE};
-use core_cib_model::values::{DateTime, NodeName, format_score, watchdog_timeout};
+use core_cib_model::{
+    meta,
+    options::WATCHDOG_TIMEOUT,
+    values::{DateTime, NodeName, format_score},
+};
 use core_messages::departure::Safeguards;
 use core_messages::fencer::{Device, Level};
 use core_peers::Host;
@@ -26,8 +30,8 @@ pub(crate) struct Configuration {
     pub(crate) attributes: NodeAttributes,
     /// Nodes that have an id in corosync.
     pub(crate) nodes: Vec<Host>,
-    /// Time after which a lost node has fenced itself by its watchdog; 0 if nodes do not do this.
-    pub(crate) watchdog_timeout: Duration,
+    /// Time after which a lost node has fenced itself by its watchdog; `None` if nodes do not do this.
+    pub(crate) watchdog_timeout: Option<Duration>,
     pub(crate) safeguards: Safeguards,
 }
 
@@ -84,7 +88,7 @@ impl Configuration {
             status.resources.outermost().iter().for_each(|rsc| add_devices(status, *rsc, node, &mut devices, lines));
         }
         let levels = input.section("fencing-topology").into_iter().flat_map(|section| input.cib.elements(section));
-        let timeout = watchdog_timeout(status.options.text("stonith-watchdog-timeout"), sbd_timeout.as_deref());
+
         Configuration {
             devices,
             is_symmetric: status.options.is_symmetric,
@@ -101,8 +105,8 @@ impl Configuration {
                     Some(Host { node: status[node].id.parse().ok()?, name: status[node].name.as_str().into() })
                 })
                 .collect(),
-            watchdog_timeout: Duration::from_millis(u64::try_from(timeout).unwrap_or(0)),
-            safeguards: Safeguards::parse(status.options.text(Safeguards::PROPERTY).unwrap_or_default()),
+            watchdog_timeout: status.options.all.get(WATCHDOG_TIMEOUT).resolve(sbd_timeout.as_deref()),
+            safeguards: status.options.safeguards.clone(),
         }
     }
 }
@@ -122,7 +126,7 @@ fn add_devices(status: &Status, rsc: RscId, node: NodeIndex, devices: &mut Vec<D
     }
     let id = &definition.id;
     let mut log = |text| lines.push(LogLine::new(Priority::Info, FUNCTION, text));
-    if status.resources.meta(rsc, "target-role").and_then(Role::parse) == Some(Role::Stopped) {
+    if status.resources.meta(rsc, meta::TARGET_ROLE) == Some(Role::Stopped) {
         return log(format!("Device {id} has been disabled"));
     }
     let group = resource.parent.filter(|parent| status[*parent].is_group());
@@ -148,7 +152,7 @@ pub(crate) fn device_of(status: &Status, rsc: RscId, node: Option<NodeIndex>) ->
         id: definition.id.clone(),
         agent: definition.agent.clone().unwrap_or_default(),
         namespace: None,
-        provides: status.resources.meta(rsc, "provides").map(str::to_owned),
+        provides: status.resources.meta_text(rsc, "provides").map(str::to_owned),
         parameters: status.parameters(rsc, node).into_owned(),
     }
 }
@@ -249,11 +253,11 @@ mod tests {
     #[test]
     fn levels_attributes_and_the_watchdog_are_read() {
         let (found, _) = read("<nvpair id='w' name='stonith-watchdog-timeout' value='-1'/>", "", "");
-        assert_eq!(found.watchdog_timeout, Duration::from_secs(10));
+        assert_eq!(found.watchdog_timeout, Some(Duration::from_secs(10)));
         assert_eq!(found.levels.len(), 1);
         assert_eq!(found.nodes, [(1, "n1"), (2, "n2")].map(|(node, name)| Host { node, name: name.into() }));
         assert_eq!(found.attributes["n2"].get("rack").map(String::as_str), Some("2"));
-        assert_eq!(read("", "", "").0.watchdog_timeout, Duration::ZERO);
+        assert_eq!(read("", "", "").0.watchdog_timeout, None);
     }
 
     #[test]
@@ -286,8 +290,10 @@ mod tests {
         let cib = Document::parse(text, core_xml::Limits::default()).unwrap();
         let seconds = |release: &str| {
             let settings = Settings { release: release.parse().unwrap(), ..settings("n1") };
-            Configuration::read(&cib, &settings, DateTime::EPOCH, &mut Vec::new()).watchdog_timeout.as_secs()
+            Configuration::read(&cib, &settings, DateTime::EPOCH, &mut Vec::new())
+                .watchdog_timeout
+                .map(|time| time.as_secs())
         };
-        assert_eq!(["3.0.1", "3.0.2"].map(seconds), [0, 12]);
+        assert_eq!(["3.0.1", "3.0.2"].map(seconds), [None, Some(12)]);
     }
 }

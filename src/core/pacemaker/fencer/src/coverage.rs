@@ -3,11 +3,11 @@
 use crate::{
     DeviceQuery, Output, Settings, WATCHDOG_DEVICE,
     configuration::{Configuration, device_of, placed_status},
-    device::{Answer, Device, Features, Task},
+    device::{Answer, Device, Features, HOST_LIST, Task},
     levels::Levels,
 };
-use core_agents::{AgentDescription, targets_in};
-use core_cib_model::values::NodeName;
+use core_agents::AgentDescription;
+use core_cib_model::values::{FenceAction, NodeName};
 use core_messages::fencer::Supports;
 use core_status::Input;
 use std::{
@@ -26,7 +26,7 @@ pub struct Coverage {
     configured: Vec<Device>,
     levels: Levels,
     /// The value of `stonith-action`.
-    action: String,
+    action: FenceAction,
     /// The nodes that fence themselves by their watchdog. An empty list means all nodes, and `None` means no node.
     watchdog_nodes: Option<Vec<NodeName>>,
     /// The ids of the devices that do not work for a target, by the names of the delegate and the target.
@@ -44,12 +44,12 @@ pub struct Means {
     pub agent: String,
     /// Whether only the agent knows if it can fence the node.
     pub is_assumed: bool,
-    /// The fixed delay in seconds, with the agent's own.
-    pub delay_base: i32,
-    /// The limit of the delay with its random part in seconds.
-    pub delay_max: i32,
-    /// Its own timeout in seconds, if it has one.
-    pub timeout: Option<i32>,
+    /// The fixed delay, with the agent's own.
+    pub delay_base: Duration,
+    /// The limit of the delay with its random part.
+    pub delay_max: Duration,
+    /// Its own timeout, if it has one.
+    pub timeout: Option<Duration>,
 }
 
 impl Coverage {
@@ -70,9 +70,8 @@ impl Coverage {
             let configuration = Configuration::of(&status, &settings, &mut Vec::new());
             let (watchdogs, devices): (Vec<_>, Vec<_>) =
                 configuration.devices.into_iter().partition(|device| device.id == WATCHDOG_DEVICE);
-            let lists = watchdogs.iter().filter_map(|device| device.parameters.get("pcmk_host_list"));
-            coverage.watchdog_nodes =
-                (!configuration.watchdog_timeout.is_zero()).then(|| lists.flat_map(|list| targets_in(list)).collect());
+            let lists = watchdogs.iter().filter_map(|device| HOST_LIST.get(&device.parameters, input.release));
+            coverage.watchdog_nodes = configuration.watchdog_timeout.map(|_| lists.flatten().collect());
             coverage.levels.configure(configuration.levels, &mut Output::default());
             coverage.levels.set_attributes(configuration.attributes);
             let devices = devices.into_iter().map(|device| Device::new(device, input.release, &mut Vec::new()));
@@ -125,7 +124,7 @@ impl Coverage {
     #[must_use]
     pub fn unusable(&self, target: &str, delegates: &[&str]) -> Vec<&str> {
         let (levels, usable) = (self.levels(target), self.means(target, delegates));
-        let task = Task { action: "off", target, local_node: &NodeName::default(), allows_self: false };
+        let task = Task { action: &FenceAction::Off, target, local_node: &NodeName::default(), allows_self: false };
         let fitting =
             self.configured.iter().filter(|device| !matches!(device.can_fence(task, Duration::ZERO), Answer::No(_)));
         let ids = fitting.map(|device| device.definition.id.as_str()).filter(|id| *id != WATCHDOG_DEVICE);
@@ -179,19 +178,22 @@ impl Coverage {
                 if is_broken || device.would_hit_other_node(target, &self.node_names) {
                     continue;
                 }
-                let task = Task { action: "off", target, local_node: &NodeName::from(*local_node), allows_self };
+                let task =
+                    Task { action: &FenceAction::Off, target, local_node: &NodeName::from(*local_node), allows_self };
                 let is_assumed = match device.can_fence(task, Duration::ZERO) {
                     Answer::No(_) => continue,
                     answer => matches!(answer, Answer::Ask(_)),
                 };
-                let (delay_base, delay_max) = device.delays(Some(target));
-                let delay_base = if delay_max == 0 { delay_base } else { delay_base.min(delay_max) };
-                let of_agent = device.parameters.get("delay").and_then(|seconds| seconds.parse().ok());
-                let [delay_base, delay_max] =
-                    [delay_base, delay_max.max(delay_base)].map(|own| own.saturating_add(of_agent.unwrap_or(0)));
+
+                let delays = device.delays(&self.action, Some(target));
+                let of_agent = device.parameters.text("delay").and_then(|seconds| seconds.parse::<u32>().ok());
+                let of_agent = Duration::from_secs(of_agent.unwrap_or(0).into());
+                let delay_base = delays.shortest() + of_agent;
+                let delay_max = delays.longest() + of_agent;
+
                 // A level with several devices turns them all off first.
                 let is_shared = levels.iter().any(|level| level.len() > 1 && level.contains(&device.definition.id));
-                let timeout = device.timeout(if is_shared { "off" } else { &self.action });
+                let timeout = device.timeout(if is_shared { &FenceAction::Off } else { &self.action });
                 let (device, agent) = (device.definition.id.clone(), device.definition.agent.clone());
                 found.push(Means { device, agent, is_assumed, delay_base, delay_max, timeout });
             }

@@ -28,8 +28,7 @@ pub(crate) struct HeldRequests(Vec<HeldRequest>);
 impl HeldRequests {
     /// Adds a request, which waits at most for its own timeout. Returns it if too many wait.
     pub(crate) fn add(&mut self, peer: Option<&str>, message: Document, now: Duration) -> Option<HeldRequest> {
-        let seconds = u64::try_from(timeout_in(&message)).ok().filter(|seconds| *seconds > 0);
-        let until = now + seconds.map_or(TIMEOUT, Duration::from_secs);
+        let until = now + timeout_in(&message).unwrap_or(TIMEOUT);
         let request = HeldRequest { peer: peer.map(str::to_owned), message, until };
         if self.0.len() >= REQUESTS_MAX {
             return Some(request);

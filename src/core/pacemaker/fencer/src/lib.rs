@@ -32,6 +32,7 @@ pub use agent::Agent;
 pub use clients::{Address, ClientIdentity};
 pub use core_types::Now;
 pub use coverage::{Coverage, Means};
+pub use device::is_readable;
 pub use machine::{Fencer, Settings};
 pub use metadata::{ADVANCED, PARAMETERS_PURPOSE, PARAMETERS_TITLE, metadata, with_parameters};
 pub use migration::changed_parameters;

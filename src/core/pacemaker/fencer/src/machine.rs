@@ -144,7 +144,7 @@ impl Fencer {
     fn configure(&mut self, found: Configuration, now: Now) {
         let Configuration { devices, levels, attributes, nodes, watchdog_timeout, safeguards, .. } = found;
         self.change_nodes(|known| known.configure(nodes));
-        self.delegate.configure(devices, !watchdog_timeout.is_zero(), now);
+        self.delegate.configure(devices, watchdog_timeout.is_some(), now);
         self.owner.set_levels(levels);
         self.delegate.set_safeguards(safeguards.clone());
         self.owner.set_safeguards(safeguards);

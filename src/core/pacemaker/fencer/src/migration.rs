@@ -3,11 +3,12 @@
 use crate::{
     Action,
     configuration::device_of,
-    device::{Device, Features},
+    device::{DELAY_BASE, Device, Features, action_with_timeout},
 };
 use core_agents::AgentDescription;
+use core_cib_model::values::parse_count;
 use core_status::{RscId, Status};
-use core_types::{Release, leading_integer};
+use core_types::Release;
 
 /// The first release whose fencer heeds the unit of a timeout. This is no `Change`, because ours does in all releases.
 const FIRST_WITH_UNITS: &str = "2.1.8";
@@ -27,18 +28,19 @@ pub fn changed_parameters(
 
     let ignores_units = FIRST_WITH_UNITS.parse().is_ok_and(|first: Release| release.version() < first.version());
     for (name, value) in device.parameters.all() {
-        let action = name.strip_prefix("pcmk_").and_then(|rest| rest.strip_suffix("_timeout"));
-        let Some(ours) = action.and_then(|action| device.parameters.timeout(action)) else { continue };
-        let theirs = leading_integer(value).map_or(0, |(number, _)| number);
-        if ignores_units && theirs != i64::from(ours) {
+        let Some(action) = action_with_timeout(name) else { continue };
+        let ours = device.parameters.timeout(&action).unwrap_or_default().as_secs();
+        let theirs = u64::from(parse_count(value));
+        if ignores_units && theirs != ours {
             let text = format!("{name} of {id} means {theirs} s with upstream, but {ours} s with Systole");
             changes.push((text, "Write the timeout in seconds"));
         }
     }
 
+    let delays = device.parameters.get(DELAY_BASE);
     for node in status.nodes.ids().map(|node| &status[node].name) {
-        let (ours, _) = device.parameters.delays(Some(node), release);
-        if let Some(theirs) = device.parameters.first_delay(node, release).filter(|theirs| *theirs != ours) {
+        let ours = delays.of(node).as_secs();
+        if let Some(theirs) = delays.first_of(node).map(|delay| delay.as_secs()).filter(|theirs| *theirs != ours) {
             let text =
                 format!("pcmk_delay_base of {id} delays {node} by {theirs} s with upstream, but {ours} s with Systole");
             changes.push((text, "List the longer name first"));

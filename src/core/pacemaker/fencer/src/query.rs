@@ -9,7 +9,7 @@ use crate::{
     device::{Answer, Device, Features, Task},
 };
 use core_agents::{FENCE_PREFIX, PLUGIN_AGENT};
-use core_cib_model::values::NodeName;
+use core_cib_model::values::{FenceAction, NodeName};
 use std::time::Duration;
 
 /// The actions of fence agents that switch nothing.
@@ -53,7 +53,7 @@ impl DeviceQuery {
     /// Returns the run of an action. `None` if its parameters cannot be passed, or if it could switch something, as with
     /// `pcmk_status_action=off`.
     #[must_use]
-    pub fn run(&self, action: &str, target: Option<&str>, node_id: Option<u32>) -> Option<Agent> {
+    pub fn run(&self, action: &FenceAction, target: Option<&str>, node_id: Option<u32>) -> Option<Agent> {
         let node_id = if self.device.wants_node_id() { node_id } else { None };
         let mut run = agent_for(&self.device, action, target, node_id, &mut Vec::new());
         if self.is_plugin() {
@@ -76,24 +76,24 @@ impl DeviceQuery {
     /// Returns the parameters that the agent gets for a target, in their order.
     #[must_use]
     pub fn input_for(&self, target: &str) -> Vec<(String, String)> {
-        agent_for(&self.device, "status", Some(target), None, &mut Vec::new()).parameters
+        agent_for(&self.device, &FenceAction::Status, Some(target), None, &mut Vec::new()).parameters
     }
 
-    /// Returns the agent's name for an action, after `pcmk_ACTION_action`.
+    /// Returns what the agent gets for an action, after `pcmk_ACTION_action`.
     #[must_use]
-    pub fn action<'a>(&'a self, action: &'a str) -> &'a str {
+    pub fn action(&self, action: &FenceAction) -> FenceAction {
         self.device.parameters.action(self.device.supported_action(action))
     }
 
-    /// Returns `pcmk_ACTION_timeout` in seconds, if it is set.
+    /// Returns `pcmk_ACTION_timeout`, if it is set.
     #[must_use]
-    pub fn timeout(&self, action: &str) -> Option<i32> {
+    pub fn timeout(&self, action: &FenceAction) -> Option<Duration> {
         self.device.timeout(action)
     }
 
     /// Returns how often the fencer tries an action.
     #[must_use]
-    pub fn attempts(&self, action: &str) -> u32 {
+    pub fn attempts(&self, action: &FenceAction) -> u32 {
         self.device.parameters.attempts(action)
     }
 
@@ -104,7 +104,7 @@ impl DeviceQuery {
     }
 
     fn answer(&self, target: &str) -> Answer {
-        let task = Task { action: "off", target, local_node: &self.node, allows_self: false };
+        let task = Task { action: &FenceAction::Off, target, local_node: &self.node, allows_self: false };
         self.device.can_fence(task, Duration::ZERO)
     }
 
@@ -121,6 +121,6 @@ impl DeviceQuery {
     /// Returns whether the fencer would look for a target in the output of `list`.
     #[must_use]
     pub fn needs_list(&self, target: &str) -> bool {
-        self.answer(target) == Answer::Ask("list")
+        self.answer(target) == Answer::Ask(FenceAction::List)
     }
 }

@@ -3,6 +3,7 @@
 //! Upstream's behaviour is the default. A safeguard stays only while a test shows the harm that it prevents and `make parity`
 //! passes with it. Code asks [`Safeguards::apply`] at the point where the decision would differ.
 
+use core_cib_model::options::{ClusterOptions, SAFEGUARDS};
 use core_types::{Level, LogLine};
 use std::fmt::Display;
 
@@ -84,7 +85,13 @@ pub struct Safeguards {
 
 impl Safeguards {
     /// The cluster property that turns safeguards off.
-    pub const PROPERTY: &str = core_cib_model::options::SAFEGUARDS;
+    pub const PROPERTY: &str = SAFEGUARDS.name();
+
+    /// Returns the safeguards that a cluster's options leave on.
+    #[must_use]
+    pub fn of(options: &ClusterOptions) -> Safeguards {
+        Safeguards::parse(options.configured(SAFEGUARDS).unwrap_or_default())
+    }
 
     /// Reads a value of [`Safeguards::PROPERTY`]: `all`, `none`, or names separated by commas or spaces. Case is ignored.
     #[must_use]

@@ -4,10 +4,11 @@
 //! was planned, once for each definition, so that reading the configuration stays simple.
 
 use core_cib_model::{
-    options::preferred_name,
+    meta::{self, Requirement},
+    options::{FENCING_ACTION, HAVE_WATCHDOG, NO_QUORUM_POLICY, NoQuorumPolicy, Setting},
     rules::limits::{self, Violation},
     status::NodeState,
-    values::{Pattern, is_true, parse_boolean, parse_score},
+    values::{FenceAction, Pattern, parse_boolean, parse_score},
 };
 use core_messages::departure::Safeguards;
 use core_scheduler_base::placement::{Target, parse_resource_pattern, resolve, sets_of};
@@ -114,14 +115,15 @@ fn audit_options(status: &Status, audit: &mut Audit) {
                         misconfigurations)";
         audit.warn("cli_config_update", text.to_owned());
     }
-    for old in &options.old_names {
-        let new = preferred_name(old, status.input.release);
+    for option in options.all.only_under_old_names() {
+        let old = option.name;
+        let new = option.preferred_name(status.input.release);
         let subject = format!("legacy name '{old}' for cluster option '{new}'");
         let text = format!("Support for {subject} is deprecated and will be removed in a future release");
         audit.warn_once(old, "cluster_option_value", &text);
     }
-    for (name, value) in &options.invalid {
-        let name = preferred_name(name, status.input.release);
+    for Setting { option, text: value, .. } in options.invalid() {
+        let name = option.preferred_name(status.input.release);
         let text = format!("Using default value for cluster option '{name}' because '{value}' is invalid");
         audit.error("cluster_option_value", text);
     }
@@ -136,8 +138,7 @@ fn audit_options(status: &Status, audit: &mut Audit) {
         let line = LogLine::new(Level::Warning, "unpack_config", "Blind faith: not fencing unseen nodes");
         audit.remarks.push(Remark { line, once: Some("startup-fencing"), is_harmless: true });
     }
-    let is = |name, value: &str| options.text(name).is_some_and(|text| text.eq_ignore_ascii_case(value));
-    if is("stonith-action", "poweroff") {
+    if options.all.spelling(FENCING_ACTION) == FenceAction::PowerOff.name() {
         let subject = "stonith-action of 'poweroff'";
         audit.deprecate_setting("poweroff", "unpack_config", subject, " (use 'off' instead)");
     }
@@ -148,7 +149,7 @@ fn audit_options(status: &Status, audit: &mut Audit) {
     if status.has(Change::NewOptionNames) {
         audit_disabled_features(status, audit);
     }
-    if (is("no-quorum-policy", "suicide") || is("no-quorum-policy", "fence")) && !options.fencing_enabled {
+    if options.all.get(NO_QUORUM_POLICY) == NoQuorumPolicy::Suicide && !options.fencing_enabled {
         audit.error("unpack_config", "Resetting no-quorum-policy to 'stop' because fencing is disabled".to_owned());
     }
     if options.fencing_enabled && !has_configured_device(status) {
@@ -173,7 +174,7 @@ fn audit_options(status: &Status, audit: &mut Audit) {
 /// Returns whether the configuration has a means of fencing. A deleted device only lasts until its history is gone.
 fn has_configured_device(status: &Status) -> bool {
     let is_device = |rsc: RscId| status[rsc].is(RscFlags::FENCE_DEVICE) && !status[rsc].is(RscFlags::ORPHAN);
-    let has_watchdog = status.options.text("have-watchdog").is_some_and(is_true);
+    let has_watchdog = status.options.all.get(HAVE_WATCHDOG);
     status.input.assumes_fence_device || has_watchdog || status.resources.ids().any(is_device)
 }
 
@@ -382,25 +383,27 @@ fn audit_orphan(status: &Status, rsc: RscId, audit: &mut Audit) {
 fn audit_resource(status: &Status, rsc: RscId, audit: &mut Audit) {
     let resource = &status[rsc];
     let id = &status.resources.definition(rsc).id;
-    let meta = |name| status.resources.meta(rsc, name);
+    let text_of = |name| status.resources.meta_text(rsc, name);
     let has_fencing = status.options.fencing_enabled;
-    match meta("requires").map(str::to_ascii_lowercase).as_deref() {
-        Some("fencing") if !has_fencing => {
+
+    match (status.resources.meta(rsc, meta::REQUIRES), text_of(meta::REQUIRES.name)) {
+        (Some(Requirement::Fencing), _) if !has_fencing => {
             audit.warn("unpack_requires", format!("{id} requires fencing but fencing is disabled"));
         }
-        Some("unfencing") if resource.is(RscFlags::FENCE_DEVICE) || !has_fencing => {
+        (Some(Requirement::Unfencing), _) if resource.is(RscFlags::FENCE_DEVICE) || !has_fencing => {
             let is_device = resource.is(RscFlags::FENCE_DEVICE);
             let reason = if is_device { "fencing devices cannot require unfencing" } else { "fencing is disabled" };
             audit.warn("unpack_requires", format!("Resetting \"requires\" for {id} to \"quorum\" because {reason}"));
         }
-        None | Some("nothing" | "quorum" | "fencing" | "unfencing") => {}
-        Some(value) => {
+        (None, Some(value)) => {
+            let value = value.to_ascii_lowercase();
             audit.error("unpack_requires", format!("Resetting 'requires' for {id} because '{value}' is not valid"));
         }
+        _ => {}
     }
-    if let Some(value) = meta("target-role").filter(|value| !is_one_of(value, &["started", "default"])) {
+    if let Some(value) = text_of(meta::TARGET_ROLE.name).filter(|value| !is_one_of(value, &["started", "default"])) {
         let is_promotable = status[status.resources.top_level(rsc)].is(RscFlags::PROMOTABLE);
-        let reason = match Role::parse(value) {
+        let reason = match status.resources.meta(rsc, meta::TARGET_ROLE) {
             None | Some(Role::Unknown) => Some("is not valid"),
             Some(role) if role > Role::Started && !is_promotable => Some("only makes sense for promotable clones"),
             Some(_) => None,
@@ -409,16 +412,17 @@ fn audit_resource(status: &Status, rsc: RscId, audit: &mut Audit) {
             audit.error("get_target_role", format!("Ignoring 'target-role' for {id} because '{value}' {reason}"));
         }
     }
-    if meta("restart-type").is_some_and(|value| is_one_of(value, &["restart"])) {
+    if resource.restarts_with_optional {
         audit.deprecate_setting("restart-type", "pe__unpack_resource", "restart-type", "");
     }
-    if meta("migration-threshold").is_some_and(|value| !is_one_of(value, &["default"]) && parse_score(value) < 0) {
+    if text_of(meta::MIGRATION_THRESHOLD.name).is_some_and(|value| parse_score(value) < 0) {
         let text = "migration-threshold must be non-negative, using 1 instead";
         audit.warn_once("migration-threshold", "pe__unpack_resource", text);
     }
     if resource.is_group() {
-        for option in ["ordered", "collocated"] {
-            if meta(option).and_then(parse_boolean) == Some(false) {
+        for key in [meta::GROUP_ORDERED, meta::GROUP_COLOCATED] {
+            if !status.resources.meta(rsc, key) {
+                let option = key.name;
                 let subject = format!("the '{option}' group meta-attribute");
                 audit.deprecate_setting(option, "set_group_flag", &subject, " (use a resource set instead)");
             }

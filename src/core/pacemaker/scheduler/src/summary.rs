@@ -1,6 +1,7 @@
 //! Describes a transition for users: what happens to nodes and resources, and why. Scripts parse this text.
 
 use crate::{Action, ActionId, Draft, Key, Reason};
+use core_cib_model::values::FenceAction;
 use core_status::{Markup, NodeIndex, Recovery, Resource, Role, RscFlags, RscId, Task};
 use std::fmt;
 
@@ -99,7 +100,7 @@ pub(crate) fn fencings(draft: &Draft, node: NodeIndex) -> Vec<PlannedFencing> {
     let actions = draft.actions.newest_first().map(|id| &draft[id]);
     let describe = |action: &Action| {
         Some(PlannedFencing {
-            is_unfencing: action.meta("stonith_action") == Some("on"),
+            is_unfencing: action.fence_action() == Some(FenceAction::On),
             reason: reason_of(draft, action)?,
             is_required: action.is_required(),
         })
@@ -117,7 +118,7 @@ pub(crate) fn node_changes(draft: &Draft) -> Vec<NodeChange> {
         }
         let task = match action.task {
             Task::Shutdown => "Shutdown".to_owned(),
-            Task::Fence => format!("Fence ({})", action.meta("stonith_action").unwrap_or_default()),
+            Task::Fence => format!("Fence ({})", action.fence_action().unwrap_or_default()),
             _ => continue,
         };
         let Some(node) = action.node else { continue };

@@ -3,9 +3,7 @@
 //! The state is complete without them. The scheduler creates them before its own actions, in the same order, because the ids of
 //! all actions count from the first one.
 
-use crate::{
-    HistoryEntry, NoQuorumPolicy, NodeIndex, Role, RscFlags, RscId, Status, Task, Unsettled, task::operation_key,
-};
+use crate::{HistoryEntry, NoQuorumPolicy, NodeIndex, Role, RscFlags, RscId, Status, Task, Unsettled, operation_key};
 use core_types::Level;
 use std::collections::HashSet;
 

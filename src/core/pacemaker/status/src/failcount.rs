@@ -39,16 +39,18 @@ impl Status {
         entry: Option<&HistoryEntry>,
     ) -> FailCount {
         let mut found = self.recorded_failures(node, rsc);
-        if found.count > 0 && self[rsc].failure_timeout != 0 && self.has_blocking_failure(node, rsc, entry) {
+        if let Some(timeout) = self[rsc].failure_timeout
+            && found.count > 0
+            && self.has_blocking_failure(node, rsc, entry)
+        {
             // a failure that blocks the resource must not be forgotten
-            let (timeout, id) = (self[rsc].failure_timeout, &self[rsc].id);
+            let (timeout, id) = (timeout.as_secs(), &self[rsc].id);
             let text = format!("Ignoring failure timeout {timeout} for {id} because it conflicts with on-fail=block");
             self.log.report(Level::Warning, "pe_get_failcount", text);
-            self[rsc].failure_timeout = 0;
+            self[rsc].failure_timeout = None;
         }
-        let timeout = self[rsc].failure_timeout;
-        let is_expired =
-            timeout != 0 && found.last > 0 && self.input.now.timestamp() > found.last.saturating_add(timeout);
+        let expiry = self[rsc].failure_timeout.map(|timeout| found.last.saturating_add_unsigned(timeout.as_secs()));
+        let is_expired = found.last > 0 && expiry.is_some_and(|expiry| self.input.now.timestamp() > expiry);
         if is_expired {
             found.count = 0;
         }

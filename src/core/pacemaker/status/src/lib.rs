@@ -31,12 +31,16 @@ mod resource;
 mod scores;
 pub mod sort;
 mod table;
-mod task;
 mod ticket;
 mod work;
 
 pub use core_agents::split_operation_key;
-pub use core_cib_model::rules::Role;
+pub use core_cib_model::{
+    meta::Recovery,
+    options::{HealthStrategy, NoQuorumPolicy, PlacementStrategy},
+    rules::Role,
+    values::{Task, operation_key},
+};
 pub use demand::{DeferredCheck, Demands, Request, RequiredAction, Runnability, StartRequirement};
 pub use digest::{Difference, Digest, Digested, Digests, digested_parameters, parameters_digest};
 pub use doubt::{Basis, Doubt, IF_UNREACHABLE, Remedy, Unsettled, mark_awaited_nodes};
@@ -46,20 +50,19 @@ pub use ids::{DefinitionId, NodeIndex, RscId};
 pub use input::Input;
 pub use log::Log;
 pub use node::{Intent, Node, NodeKind, Nodes, RemoteState, Standby, Trust};
-pub use operation::{OnFail, Operations, Settings, is_probe, parse_at_least};
-pub use options::{HealthStrategy, NoQuorumPolicy, Options, PlacementStrategy, find_option, set_cluster_option};
+pub use operation::{OnFail, Operations, Settings, is_probe};
+pub use options::{Options, find_option, set_cluster_option};
 pub use print::{
     Counts, Details, Health, Markup, Outline, Show, TimeFormat, View, command_line, printable, version_line,
 };
 pub use read_attributes::ReadAttributes;
 pub use recheck::Recheck;
 pub use resource::{
-    ActiveSummary, Bundle, CloneKind, Definition, Group, Kind, NodeIndices, Operation, Recovery, Replica, Resource,
-    Resources, RscFlags, Search, Tags, without_instance,
+    ActiveSummary, Bundle, CloneKind, Definition, Group, Kind, NodeIndices, Operation, Replica, Resource, Resources,
+    RscFlags, Search, Tags, without_instance,
 };
 pub use scores::{Discovery, Entry, Scores};
 pub use table::in_hash_order;
-pub use task::{Task, operation_key};
 pub use ticket::Ticket;
 
 use core_cib_model::rules::Context;
@@ -122,7 +125,7 @@ impl Status {
             options: Options::read(&input, &recheck.rule_context(&input)),
             nodes: Nodes::default(),
             dc: None,
-            resources: Resources::default(),
+            resources: Resources::new(input.release),
             tags: Tags::default(),
             failures: Vec::new(),
             tickets: BTreeMap::new(),

@@ -1,63 +1,24 @@
-//! The values of the cluster options that the scheduler uses. `core_cib_model::options` has their types and defaults.
+//! The cluster options as the scheduler applies them: some depend on each other, or on the state of the cluster.
+//! `core_cib_model::options` has their types and defaults.
 
 use crate::Input;
 use core_cib_model::{
-    options::{self, ClusterOption, Daemon},
+    options::{
+        self, ClusterOption, ClusterOptions, Daemon, HealthStrategy, NoQuorumPolicy, PlacementStrategy, Setting,
+    },
     rules::{Context, FIRST_OPTION_SET, sets_in},
-    values::{INFINITY, is_true, parse_interval_in, parse_score},
+    values::{FenceAction, INFINITY, is_true, parse_score},
 };
 use core_messages::departure::Safeguards;
-use core_types::{Change, Release};
+use core_types::Release;
 use core_xml::{Document, Element};
-use std::collections::BTreeMap;
-
-/// What resources do in a partition without quorum.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum NoQuorumPolicy {
-    /// Active resources stay as they are, and none is started.
-    Freeze,
-    /// All resources stop.
-    Stop,
-    /// The partition acts as if it had quorum.
-    Ignore,
-    /// All nodes of the partition are fenced.
-    Suicide,
-    /// Promoted instances are demoted, and all other resources stop.
-    Demote,
-}
-
-/// How resources are distributed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PlacementStrategy {
-    /// Evenly by number, without regard to utilization.
-    Default,
-    /// Evenly by number, where capacity suffices.
-    Utilization,
-    /// On nodes with the most free capacity.
-    Balanced,
-    /// On as few nodes as possible.
-    Minimal,
-}
-
-/// How health attributes of a node affect its resources.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum HealthStrategy {
-    /// Not at all.
-    None,
-    /// Resources leave nodes with a red attribute.
-    MigrateOnRed,
-    /// Resources only run on nodes whose attributes are all green.
-    OnlyGreen,
-    /// Scores of attributes are added to the base score.
-    Progressive,
-    /// Scores of attributes are added.
-    Custom,
-}
+use std::{collections::BTreeMap, time::Duration};
 
 /// The cluster's options.
 #[derive(Clone, Debug)]
 pub struct Options {
-    values: BTreeMap<String, String>,
+    /// All options as they are configured, also those of other daemons.
+    pub all: ClusterOptions,
     /// Whether the partition has quorum.
     pub has_quorum: bool,
     /// See [`NoQuorumPolicy`].
@@ -77,11 +38,11 @@ pub struct Options {
     /// Whether a fence device needs to unfence nodes before resources start there.
     pub unfencing: bool,
     /// Action for a node that must be fenced: `reboot` or `off`.
-    pub fence_action: String,
-    /// Delay in seconds for fencing the node with the most important resources.
-    pub priority_fencing_delay: i32,
-    /// Seconds after which a member without a controller is fenced. 0 means never.
-    pub node_pending_timeout: i64,
+    pub fence_action: FenceAction,
+    /// Delay for fencing the node with the most important resources.
+    pub priority_fencing_delay: Option<Duration>,
+    /// Time after which a member without a controller is fenced; `None` for never.
+    pub node_pending_timeout: Option<Duration>,
     /// Whether a partition without quorum may fence a remote node that other nodes could reach, too. `None` if the release has
     /// no such option.
     pub fences_remote_without_quorum: Option<bool>,
@@ -99,8 +60,8 @@ pub struct Options {
     pub startup_probes: bool,
     /// Whether resources stay on a node that shut down until it returns.
     pub shutdown_lock: bool,
-    /// Seconds after which such a lock ends. 0 means never.
-    pub shutdown_lock_limit: i64,
+    /// Time after which such a lock ends; `None` for never.
+    pub shutdown_lock_limit: Option<Duration>,
     /// See [`PlacementStrategy`].
     pub placement: PlacementStrategy,
     /// See [`HealthStrategy`].
@@ -109,10 +70,6 @@ pub struct Options {
     pub health_scores: [i32; 3],
     /// The safeguards that are turned on. [`crate::Status::depart`] applies them.
     pub safeguards: Safeguards,
-    /// Names, as they are configured, and values of options that were replaced by defaults.
-    pub invalid: Vec<(&'static str, String)>,
-    /// The options that are only set under a name that the release has replaced.
-    pub old_names: Vec<&'static str>,
 }
 
 impl Options {
@@ -124,98 +81,70 @@ impl Options {
             let sets = sets_in(cib, section, "cluster_property_set", FIRST_OPTION_SET);
             context.merge_sets(cib, &sets, false, &mut values);
         }
-        let old_names = options::old_names_in(&values, release);
-        options::resolve_new_names(&mut values, release);
-        let mut invalid = Vec::new();
-        for option in upstream_options(release) {
-            if !values.get(option.name).is_some_and(|value| option.accepts(value)) {
-                let replaced = values.insert(option.name.to_owned(), option.default.to_owned());
-                let is_old = old_names.contains(&option.name);
-                let name = if is_old { option.name } else { options::preferred_name(option.name, release) };
-                invalid.extend(replaced.map(|value| (name, value)));
-            }
-        }
-        let text = |name: &str| values.get(name).map_or("", String::as_str);
-        let flag = |name| is_true(text(name));
-        let seconds = |name| i64::from(parse_interval_in(text(name), release).unwrap_or(0) / 1000);
+        let all = ClusterOptions::new(values, release);
+
+        // Nodes only fence themselves in a cluster that has had quorum.
         let has_quorum = cib.attribute(cib.root(), "have-quorum").is_some_and(is_true);
-        let fencing_enabled = flag("stonith-enabled");
-        let panics = cib.integer(cib.root(), "no-quorum-panic").is_some_and(|number| number != 0);
-        let no_quorum_policy = match text("no-quorum-policy").to_ascii_lowercase().as_str() {
-            "ignore" => NoQuorumPolicy::Ignore,
-            "freeze" => NoQuorumPolicy::Freeze,
-            "demote" => NoQuorumPolicy::Demote,
-            "suicide" | "fence" if fencing_enabled && (panics || has_quorum) => NoQuorumPolicy::Suicide,
-            _ => NoQuorumPolicy::Stop,
+        let has_lost_quorum = cib.integer(cib.root(), "no-quorum-panic").is_some_and(|number| number != 0);
+        let fencing_enabled = all.get(options::FENCING_ENABLED);
+        let no_quorum_policy = match all.get(options::NO_QUORUM_POLICY) {
+            NoQuorumPolicy::Suicide if !(fencing_enabled && (has_quorum || has_lost_quorum)) => NoQuorumPolicy::Stop,
+            policy => policy,
         };
-        let health = match text("node-health-strategy").to_ascii_lowercase().as_str() {
-            "migrate-on-red" => HealthStrategy::MigrateOnRed,
-            "only-green" => HealthStrategy::OnlyGreen,
-            "progressive" => HealthStrategy::Progressive,
-            "custom" => HealthStrategy::Custom,
-            _ => HealthStrategy::None,
-        };
+
+        let health = all.get(options::NODE_HEALTH_STRATEGY);
         let health_scores = match health {
             HealthStrategy::None => [0, 0, 0],
             HealthStrategy::MigrateOnRed => [-INFINITY, 0, 0],
             HealthStrategy::OnlyGreen => [-INFINITY, -INFINITY, 0],
             HealthStrategy::Progressive | HealthStrategy::Custom => {
-                ["node-health-red", "node-health-yellow", "node-health-green"].map(|name| parse_score(text(name)))
+                [options::NODE_HEALTH_RED, options::NODE_HEALTH_YELLOW, options::NODE_HEALTH_GREEN]
+                    .map(|key| all.get(key))
             }
         };
+
+        let shutdown_lock = all.get(options::SHUTDOWN_LOCK);
+        let remote_fencing = options::FENCE_REMOTE_WITHOUT_QUORUM;
+
         Options {
             has_quorum,
             no_quorum_policy,
-            is_symmetric: flag("symmetric-cluster"),
-            maintenance_mode: flag("maintenance-mode"),
+            is_symmetric: all.get(options::SYMMETRIC_CLUSTER),
+            maintenance_mode: all.get(options::MAINTENANCE_MODE),
             fencing_enabled,
-            has_fence_device: input.assumes_fence_device || flag("have-watchdog"),
-            startup_fencing: fencing_enabled && flag("startup-fencing"),
-            concurrent_fencing: flag("concurrent-fencing"),
+            has_fence_device: input.assumes_fence_device || all.get(options::HAVE_WATCHDOG),
+            startup_fencing: fencing_enabled && all.get(options::STARTUP_FENCING),
+            concurrent_fencing: all.get(options::CONCURRENT_FENCING),
             unfencing: uses_unfencing(cib),
-            fence_action: text("stonith-action").replace("poweroff", "off"),
-            priority_fencing_delay: i32::try_from(seconds("priority-fencing-delay")).unwrap_or(i32::MAX),
-            node_pending_timeout: if release.has(Change::NodePendingTimeout) {
-                seconds("node-pending-timeout")
-            } else {
-                0
-            },
-            fences_remote_without_quorum: release
-                .has(Change::FenceRemoteWithoutQuorum)
-                .then(|| flag("fence-remote-without-quorum")),
-            stop_all: flag("stop-all-resources"),
-            stop_orphans: flag("stop-orphan-resources"),
-            cancel_orphan_operations: flag("stop-orphan-actions"),
-            remove_after_stop: flag("remove-after-stop"),
-            start_failure_is_fatal: flag("start-failure-is-fatal"),
-            startup_probes: flag("enable-startup-probes"),
-            shutdown_lock: flag("shutdown-lock"),
-            shutdown_lock_limit: if flag("shutdown-lock") { seconds("shutdown-lock-limit") } else { 0 },
-            placement: match text("placement-strategy").to_ascii_lowercase().as_str() {
-                "utilization" => PlacementStrategy::Utilization,
-                "balanced" => PlacementStrategy::Balanced,
-                "minimal" => PlacementStrategy::Minimal,
-                _ => PlacementStrategy::Default,
-            },
+            fence_action: all.get(options::FENCING_ACTION),
+            priority_fencing_delay: all.get(options::PRIORITY_FENCING_DELAY),
+            node_pending_timeout: all.get(options::NODE_PENDING_TIMEOUT),
+            fences_remote_without_quorum: remote_fencing.option.is_in(release).then(|| all.get(remote_fencing)),
+            stop_all: all.get(options::STOP_ALL_RESOURCES),
+            stop_orphans: all.get(options::STOP_ORPHAN_RESOURCES),
+            cancel_orphan_operations: all.get(options::STOP_ORPHAN_ACTIONS),
+            remove_after_stop: all.get(options::REMOVE_AFTER_STOP),
+            start_failure_is_fatal: all.get(options::START_FAILURE_IS_FATAL),
+            startup_probes: all.get(options::ENABLE_STARTUP_PROBES),
+            shutdown_lock,
+            shutdown_lock_limit: if shutdown_lock { all.get(options::SHUTDOWN_LOCK_LIMIT) } else { None },
+            placement: all.get(options::PLACEMENT_STRATEGY),
             health,
             health_scores,
-            safeguards: Safeguards::parse(text(Safeguards::PROPERTY)),
-            invalid,
-            old_names,
-            values,
+            safeguards: Safeguards::of(&all),
+            all,
         }
     }
 
-    /// Returns the text of an option, or its default. Returns `None` for unknown options that are not set.
-    #[must_use]
-    pub fn text(&self, name: &str) -> Option<&str> {
-        self.values.get(name).map(String::as_str)
+    /// Returns the scheduler's options that have their defaults in place of invalid values.
+    pub fn invalid(&self) -> impl Iterator<Item = Setting<'_>> {
+        self.all.settings(Daemon::Scheduler).filter(|setting| !setting.option.accepts(setting.text))
     }
 
-    /// Returns all options that are set or have a default.
+    /// Returns the texts of all options that are set, or that have a default in a release's scheduler, for C programs.
     #[must_use]
-    pub fn values(&self) -> &BTreeMap<String, String> {
-        &self.values
+    pub fn to_table(&self, release: Release) -> BTreeMap<String, String> {
+        self.all.to_table(upstream_options(release))
     }
 
     /// Converts a score to a number (`char2score()`). Unlike [`parse_score`], it knows the values of health attributes.
@@ -228,7 +157,7 @@ impl Options {
 
 /// Returns the options that upstream's scheduler knows. Only they get defaults among the cluster's values, which C programs can list.
 fn upstream_options(release: Release) -> impl Iterator<Item = ClusterOption> {
-    options::of(Daemon::Scheduler, release).filter(|option| option.name != options::SAFEGUARDS)
+    options::of(Daemon::Scheduler, release).filter(|option| option.name != options::SAFEGUARDS.name())
 }
 
 /// Returns the option of upstream's scheduler with this name. Ignores case.
@@ -312,7 +241,7 @@ mod tests {
         let mut cib = Document::parse(&text, Limits::default()).unwrap();
         set_cluster_option(&mut cib, "have-watchdog", "false");
         let status = Status::read(Input::new(cib, DateTime::from_timestamp(0), core_types::Release::OLDEST));
-        assert_eq!(status.options.text("have-watchdog"), Some("false"));
+        assert!(!status.options.all.get(options::HAVE_WATCHDOG));
     }
 
     #[test]

@@ -38,9 +38,8 @@ impl CommandLine {
 
 /// Parses a length of time.
 pub(crate) fn duration(text: &str) -> Result<Duration, &'static str> {
-    let millis = core_cib_model::values::parse_interval_in(text, pacemaker_client::nearest_release())
-        .ok_or("write seconds, or a number with ms, s, min or h")?;
-    Ok(Duration::from_millis(millis.into()))
+    core_cib_model::values::parse_interval(text, pacemaker_client::nearest_release())
+        .ok_or("write seconds, or a number with ms, s, min or h")
 }
 
 /// Parses a name with a value.

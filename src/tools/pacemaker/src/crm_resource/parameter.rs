@@ -26,7 +26,7 @@ impl<'a> Job<'a> {
             INSTANCE if !self.options.element => {
                 status.parameters(rsc, active.node.filter(|_| active.all == 1)).get(name).cloned()
             }
-            META => status.resources.meta(rsc, name).map(str::to_owned),
+            META => status.resources.meta_text(rsc, name).map(str::to_owned),
             kind => match self.definition(rsc, true) {
                 own if self.options.element => own.attribute(own.root(), name).map(str::to_owned),
                 own => effective_values(&own, &sets_in(&own, own.root(), kind, ""), &status.input.now).remove(name),

@@ -2,7 +2,7 @@
 
 use super::Job;
 use crate::base::{Outcome, given};
-use core_cib_model::values::is_true;
+use core_cib_model::{meta, options::NODE_HEALTH_STRATEGY};
 use core_status::{Health, HealthStrategy, Markup, NodeIndex, Role, RscFlags, RscId};
 
 impl Job<'_> {
@@ -54,7 +54,7 @@ impl Job<'_> {
 
     pub(super) fn show_obstacles(&mut self, rsc: RscId) {
         let (status, top) = (self.status, &self.status[self.status.resources.top_level(rsc)]);
-        let (id, role) = (&top.id, status.resources.meta(rsc, "target-role").and_then(Role::parse));
+        let (id, role) = (&top.id, status.resources.meta(rsc, meta::TARGET_ROLE));
         let is_unhealthy = |node: &NodeIndex| match status.options.health {
             HealthStrategy::MigrateOnRed => status.health(*node) == Health::Red,
             HealthStrategy::OnlyGreen => status.health(*node) != Health::Green,
@@ -63,7 +63,7 @@ impl Job<'_> {
         let nodes: Vec<NodeIndex> =
             self.node().map_or_else(|| status[rsc].allowed.nodes().collect(), |node| vec![node]);
         let lock = status[rsc].lock.map_or("", |(node, _)| &status[node].name);
-        let strategy = status.options.text("node-health-strategy").unwrap_or_default();
+        let strategy = status.options.all.spelling(NODE_HEALTH_STRATEGY);
         let obstacles = given([
             (
                 role == Some(Role::Stopped),
@@ -74,7 +74,7 @@ impl Job<'_> {
                 ("promotable", "false", format!("Configuration specifies '{id}' should not be promoted")),
             ),
             (
-                status.resources.meta(rsc, "is-managed").is_some_and(|value| !is_true(value)),
+                !status.resources.meta(rsc, meta::IS_MANAGED),
                 (
                     "unmanaged",
                     "true",

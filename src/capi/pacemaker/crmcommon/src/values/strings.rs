@@ -3,7 +3,7 @@
 use capi_ffi::pacemaker::malloc_formatted;
 use capi_ffi::{Out, Text, entry, log, write_optional};
 use core_cib_model::values::{
-    format_score, is_infinity, is_minus_infinity, is_true, parse_boolean, parse_interval_in, parse_millis,
+    format_score, is_infinity, is_minus_infinity, is_true, parse_boolean, parse_interval, parse_millis, to_millis,
 };
 use glib_sys::gboolean;
 use std::ffi::{c_char, c_int, c_longlong, c_uint};
@@ -16,7 +16,7 @@ pub(super) const SCORE_SIZE: usize = c"-INFINITY".count_bytes() + 1;
 /// Converts an interval to milliseconds. No text is 0. Logs and returns `None` for an invalid one.
 fn interval(input: Option<&str>) -> Option<c_uint> {
     let Some(input) = input else { return Some(0) };
-    let found = parse_interval_in(without_sign(input), pacemaker_client::nearest_release());
+    let found = parse_interval(without_sign(input), pacemaker_client::nearest_release()).map(to_millis);
     if found.is_none() {
         log!(Warning, c"crm_parse_interval_spec", "Using 0 instead of '{input}'");
     }

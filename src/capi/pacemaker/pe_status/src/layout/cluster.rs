@@ -4,7 +4,10 @@ use super::{Source, WorkingSet};
 use capi_ffi::pacemaker::{Owned, OwnedMap, OwnedTable, OwnedText};
 use capi_scheduling::objects_2::{Tag, Ticket};
 use capi_scheduling::{OwnedTime, OwnedXml, lasting_text};
-use core_cib_model::values::{DateTime, parse_interval};
+use core_cib_model::{
+    options::{FENCING_TIMEOUT, PLACEMENT_STRATEGY},
+    values::{DateTime, to_millis},
+};
 use core_status::{Counts, Status};
 use core_xml::Document;
 use std::ffi::c_int;
@@ -40,12 +43,12 @@ pub(super) fn fill(source: Source<'_>, set: &mut WorkingSet) {
     if set.dc_uuid.get().is_none() {
         set.dc_uuid = input.cib.attribute(input.cib.root(), "dc-uuid").map_or_default(OwnedText::new);
     }
-    set.stonith_action = lasting_text(&options.fence_action);
-    set.placement_strategy = lasting_text(options.text("placement-strategy").unwrap_or_default());
-    set.stonith_timeout = options.text("stonith-timeout").and_then(parse_interval).unwrap_or(0).cast_signed();
-    set.shutdown_lock = options.shutdown_lock_limit.try_into().unwrap_or(u32::MAX);
-    set.priority_fencing_delay = options.priority_fencing_delay;
-    set.config_hash = OwnedTable::with_pairs(options.values());
+    set.stonith_action = lasting_text(options.fence_action.name());
+    set.placement_strategy = lasting_text(options.all.spelling(PLACEMENT_STRATEGY));
+    set.stonith_timeout = to_millis(options.all.get(FENCING_TIMEOUT)).cast_signed();
+    set.shutdown_lock = options.shutdown_lock_limit.map_or(0, to_millis) / 1000;
+    set.priority_fencing_delay = (options.priority_fencing_delay.map_or(0, to_millis) / 1000).cast_signed();
+    set.config_hash = OwnedTable::with_pairs(&options.to_table(input.release));
     set.tickets = if input.is_configuration_only { OwnedMap::default() } else { ticket_table(status) };
     set.resources = source.snapshot.resource_list(status.resources.outermost());
     set.failed = OwnedXml::new(&failed_operations(status));

@@ -44,10 +44,10 @@ pub(crate) unsafe fn fill(set: *mut WorkingSet, status: Option<&Status>) {
     }
 
     let options = status.map(|status| &status.options);
-    let timeout = options.map_or(0, |options| options.node_pending_timeout);
+    let timeout = options.and_then(|options| options.node_pending_timeout).unwrap_or_default();
     // SAFETY: `WHOLE` has only memory from `allocate`, and no other reference to it is in use
     let whole = unsafe { &mut *set.cast::<WholeSet>() };
-    whole.node_pending_timeout = timeout.try_into().unwrap_or(c_uint::MAX);
+    whole.node_pending_timeout = timeout.as_secs().try_into().unwrap_or(c_uint::MAX);
     whole.fence_remote_without_quorum =
         options.is_some_and(|options| options.fences_remote_without_quorum == Some(true));
 }

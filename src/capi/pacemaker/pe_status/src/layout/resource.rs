@@ -6,7 +6,7 @@ use crate::attributes::{add_instance_meta, cached_parameters, clone_max};
 use crate::flags;
 use capi_ffi::pacemaker::{OwnedTable, OwnedText};
 use capi_scheduling::{OwnedXml, ParameterCache};
-use core_cib_model::rules::referenced;
+use core_cib_model::{rules::referenced, values::to_millis};
 use core_status::{Kind, RscId, Status};
 use std::ffi::{c_int, c_uint};
 use std::ptr::{NonNull, null_mut};
@@ -100,9 +100,9 @@ pub(super) unsafe fn fill(source: Source<'_>, id: RscId) {
         priority: rsc.priority,
         stickiness: rsc.stickiness,
         sort_index: 0,
-        failure_timeout: rsc.failure_timeout.try_into().unwrap_or(c_int::MAX),
+        failure_timeout: rsc.failure_timeout.unwrap_or_default().as_secs().try_into().unwrap_or(c_int::MAX),
         migration_threshold: rsc.migration_threshold,
-        remote_reconnect_ms: rsc.reconnect_interval,
+        remote_reconnect_ms: rsc.reconnect_interval.map_or(0, to_millis),
         pending_task: rsc.pending.as_ref().map_or_default(|(task, _)| OwnedText::new(task.name())),
         flags: flags::of_resource(status, id),
         is_remote_node: rsc.is_connection.into(),

@@ -1,7 +1,10 @@
 //! The head of a report, and the whole cluster in one line.
 
 use super::{Monitor, Sections};
-use core_cib_model::values::{counted, is_true, parse_interval};
+use core_cib_model::{
+    options::FENCING_TIMEOUT,
+    values::{counted, is_true},
+};
 use core_status::{Counts, Markup, NoQuorumPolicy, Outline, Status};
 use core_types::Change;
 use std::collections::HashSet;
@@ -163,8 +166,8 @@ impl Monitor<'_> {
                 .end();
         }
         if self.has(Sections::OPTIONS) {
-            let timeout = options.text("stonith-timeout").and_then(parse_interval).unwrap_or(0);
-            let delay = i64::from(options.priority_fencing_delay) * 1000;
+            let timeout = options.all.get(FENCING_TIMEOUT).as_millis();
+            let delay = options.priority_fencing_delay.unwrap_or_default().as_millis();
             let is_renamed = status.has(Change::NewOptionNames);
             markup
                 .begin("cluster_options")

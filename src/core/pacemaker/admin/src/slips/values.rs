@@ -1,9 +1,7 @@
 //! Compares values with their documented forms. Each function says what becomes of a value that has another form, and what to
 //! write instead. `core_cib_model::values` says how a value is read.
 
-use core_cib_model::values::{
-    DateTime, Notation, Span, format_millis, parse_interval_in, parse_millis, try_parse_score,
-};
+use core_cib_model::values::{DateTime, Notation, Span, format_millis, parse_interval, parse_timeout, try_parse_score};
 use core_types::Release;
 
 /// The names of units that mean what Pacemaker takes them for. It looks only at their first letters.
@@ -42,8 +40,8 @@ pub(super) fn judge_time(text: &str, is_interval: bool, release: Release) -> Opt
         return None;
     }
 
-    let millis = if is_interval { parse_interval_in(text, release).map(i64::from) } else { parse_millis(text) };
-    Some(match millis.and_then(|millis| u64::try_from(millis).ok()) {
+    let time = if is_interval { parse_interval(text, release) } else { parse_timeout(text) };
+    Some(match time.and_then(|time| u64::try_from(time.as_millis()).ok()) {
         Some(millis) if millis % 1000 == 0 => format!("is read as {}s. {ADVICE}", millis / 1000),
         Some(millis) => format!("is read as {}. {ADVICE}", format_millis(millis)),
         None => format!("is no valid time, and is ignored. {ADVICE}"),

@@ -33,7 +33,7 @@ impl Description<'static> {
             Kind::Duration | Kind::WatchdogTimeout => ("time", &[]),
             Kind::Integer | Kind::PositiveInteger | Kind::Score | Kind::PositiveScore => ("integer", &[]),
             Kind::Percentage => ("percentage", &[]),
-            Kind::Select(words) => ("select", words),
+            Kind::Select(words) | Kind::ExactSelect(words) => ("select", words),
         };
         Description {
             name: option.name,

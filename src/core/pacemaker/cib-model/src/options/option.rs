@@ -30,7 +30,9 @@ pub(super) enum Kind {
     Percentage,
     /// One of these words, without regard to case.
     Select(&'static [&'static str]),
-    /// The same, but the daemon's metadata calls it a string.
+    /// The same, but case matters.
+    ExactSelect(&'static [&'static str]),
+    /// Like `Select`, but the daemon's metadata calls it a string.
     Keyword(&'static [&'static str]),
 }
 
@@ -68,6 +70,8 @@ pub struct ClusterOption {
     /// Whether the cluster sets it.
     pub is_generated: bool,
     pub(super) deprecation: Deprecation,
+    /// The release whose default and syntax this is.
+    pub(super) release: Release,
 }
 
 impl ClusterOption {
@@ -77,7 +81,7 @@ impl ClusterOption {
         match self.kind {
             Kind::Text | Kind::Version | Kind::WatchdogTimeout => true,
             Kind::Boolean => parse_boolean(value).is_some(),
-            Kind::Duration => parse_interval(value).is_some(),
+            Kind::Duration => parse_interval(value, self.release).is_some(),
             Kind::Integer | Kind::Score => {
                 is_infinity(value) || is_minus_infinity(value) || leading_integer(value).is_some()
             }
@@ -85,6 +89,7 @@ impl ClusterOption {
             Kind::Percentage => {
                 leading_integer(value).is_some_and(|(number, rest)| number >= 0 && rest.starts_with('%'))
             }
+            Kind::ExactSelect(words) => words.contains(&value),
             Kind::Select(words) | Kind::Keyword(words) => words.iter().any(|word| word.eq_ignore_ascii_case(value)),
         }
     }
@@ -105,8 +110,25 @@ impl ClusterOption {
         }
     }
 
+    /// Returns all names that the option has in any release, the newest first.
+    pub fn names(&self) -> impl Iterator<Item = &'static str> {
+        [self.new_name, Some(self.name), self.former_name].into_iter().flatten()
+    }
+
+    /// Returns whether a release has the option.
+    #[must_use]
+    pub fn is_in(&self, release: Release) -> bool {
+        self.since.is_none_or(|change| release.has(change))
+    }
+
+    /// Returns the name that a release prefers.
+    #[must_use]
+    pub fn preferred_name(&self, release: Release) -> &'static str {
+        self.name_in(release).unwrap_or(self.name)
+    }
+
     /// Returns the name that a release prefers, if it has renamed the option.
     pub(super) fn name_in(&self, release: Release) -> Option<&'static str> {
-        self.new_name.filter(|_| release.has(Change::NewOptionNames))
+        if release.has(Change::NewOptionNames) { self.new_name } else { None }
     }
 }

@@ -1,7 +1,7 @@
 //! What rules are evaluated for: a time and, where they apply to more than that, a node, an agent or an operation.
 
 use crate::rules::Role;
-use crate::values::DateTime;
+use crate::values::{DateTime, parse_interval, to_millis};
 use core_types::leading_integer;
 use core_xml::{Document, Element, compare_versions};
 use std::{cell::Cell, cmp::Ordering, collections::BTreeMap};
@@ -93,7 +93,7 @@ impl<'a> Context<'a> {
     /// (`pe__eval_op_expr()`).
     pub(crate) fn matches_operation(&self, document: &Document, expression: Element) -> bool {
         let Some((name, interval)) = self.operation else { return false };
-        let parse = |text| crate::values::parse_interval_in(text, self.now.release());
+        let parse = |text| parse_interval(text, self.now.release()).map(to_millis);
         let wanted = document.attribute(expression, "interval").map(parse);
         wanted.is_none_or(|wanted| wanted == Some(interval)) && document.attribute(expression, "name") == Some(name)
     }

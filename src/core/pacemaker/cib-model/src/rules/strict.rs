@@ -22,7 +22,9 @@ pub(crate) fn is_valid_expression(document: &Document, expression: Element, cont
                 && is_missing_or_among(field("value-source"), &["literal", "param", "meta"])
                 && is_missing_or_among(field("type"), &["string", "integer", "number", "version"])
         }
-        Some("op_expression") => field("interval").is_none_or(|interval| parse_interval(interval).is_some()),
+        Some("op_expression") => {
+            field("interval").is_none_or(|interval| parse_interval(interval, context.now.release()).is_some())
+        }
         Some("date_expression") => has_valid_dates(document, expression, context.now),
         _ => true,
     };

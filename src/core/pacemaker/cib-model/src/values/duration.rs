@@ -2,6 +2,7 @@
 
 use crate::values::Span;
 use core_types::Release;
+use std::time::Duration;
 
 const BLANKS: [char; 5] = [' ', '\t', '\n', '\r', '\u{c}'];
 /// Prefixes of units in the order in which they are tried, ignoring case. Milliseconds are the number times the first factor,
@@ -30,22 +31,37 @@ pub fn parse_millis(text: &str) -> Option<i64> {
     Some(whole.checked_mul(factor).map_or(i64::MAX, |product| product / divisor))
 }
 
-/// Converts an interval to milliseconds (`crm_parse_interval_spec()`): a time as [`parse_millis`] reads it, or an ISO 8601
-/// duration. Returns `None` for invalid text. Where a duration of a day or more is plausible, use [`parse_interval_in`].
+/// Parses a timeout: a time as [`parse_millis`] reads it. Returns `None` for invalid text.
 #[must_use]
-pub fn parse_interval(text: &str) -> Option<u32> {
-    parse_interval_in(text, Release::OLDEST)
+pub fn parse_timeout(text: &str) -> Option<Duration> {
+    u64::try_from(parse_millis(text)?).ok().map(Duration::from_millis)
 }
 
-/// Converts an interval to milliseconds as a release does. See [`Span::counted_seconds`].
+/// Parses an interval (`crm_parse_interval_spec()`): a timeout, or an ISO 8601 duration, whose days each release counts in its own
+/// way ([`Span::counted_seconds`]). Limits it to `u32::MAX` milliseconds. Returns `None` for invalid text.
 #[must_use]
-pub fn parse_interval_in(text: &str, release: Release) -> Option<u32> {
-    let millis = if text.starts_with('P') {
-        Span::parse(text)?.counted_seconds(release).saturating_mul(1000)
+pub fn parse_interval(text: &str, release: Release) -> Option<Duration> {
+    let time = if text.starts_with('P') {
+        Duration::from_secs(Span::parse(text)?.counted_seconds(release).try_into().ok()?)
     } else {
-        parse_millis(text)?
+        parse_timeout(text)?
     };
-    u32::try_from(millis.max(-1)).ok().or_else(|| (millis > 0).then_some(u32::MAX))
+
+    Some(time.min(Duration::from_millis(u32::MAX.into())))
+}
+
+/// Drops the fraction of a second, for settings that Pacemaker keeps in seconds. Returns `None` if nothing is left, which turns
+/// such a setting off.
+#[must_use]
+pub fn whole_seconds(time: Duration) -> Option<Duration> {
+    let seconds = time.as_secs();
+    (seconds > 0).then(|| Duration::from_secs(seconds))
+}
+
+/// Returns a time in milliseconds, at most `u32::MAX`. That is how an interval appears in the key of an operation.
+#[must_use]
+pub fn to_millis(time: Duration) -> u32 {
+    u32::try_from(time.as_millis()).unwrap_or(u32::MAX)
 }
 
 /// Formats a time for the log (`pcmk__readable_interval()`). A unit is only used for more than one of it.
@@ -119,7 +135,7 @@ mod tests {
             ("99999999", Some(u32::MAX)),
             ("never", None),
         ] {
-            assert_eq!(parse_interval(text), expected, "{text:?}");
+            assert_eq!(parse_interval(text, Release::OLDEST).map(to_millis), expected, "{text:?}");
         }
     }
 

@@ -78,6 +78,13 @@ pub fn is_positive(text: &str) -> bool {
     is_infinity(text) || leading_integer(text).is_some_and(|(number, _)| number > 0)
 }
 
+/// Parses a number of things, at most `i32::MAX`. Other text may follow it. Invalid and negative numbers are 0.
+#[must_use]
+pub fn parse_count(text: &str) -> u32 {
+    let number = leading_integer(text).map_or(0, |(number, _)| number);
+    i32::try_from(number.max(0)).unwrap_or(i32::MAX).unsigned_abs()
+}
+
 /// Evaluates an increment of the attribute `name` (`expand_plus_plus()`): `score++` adds 1 to the attribute `score`, `score+=5`
 /// adds 5. Returns `None` if `new` is no increment. `old` is the current value; `None` counts as 0.
 #[must_use]

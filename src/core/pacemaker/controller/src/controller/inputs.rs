@@ -230,7 +230,7 @@ impl Controller {
     /// the file with the CIB that the graph was computed from.
     pub fn handle_graph(&mut self, reference: &str, graph: Document, input: &str, now: Now) {
         self.handle_input(now, |controller| {
-            let graph = Graph::read(graph);
+            let graph = Graph::read(graph, controller.settings.release);
             let accepted = controller.step(|parts, context| parts.plan.accept_graph(reference, &graph, context));
             let Some(Accepted { term, deferred }) = accepted else { return };
 

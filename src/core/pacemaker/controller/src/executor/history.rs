@@ -199,7 +199,7 @@ pub(super) fn write_result(
     let agent = metadata.get(&operation.agent).filter(|_| operation.needs_metadata());
     let record = Record {
         rsc: &operation.resource,
-        task: if finished.keeps_promotion { Task::Promote.name() } else { operation.task.name() },
+        task: if finished.keeps_promotion { &Task::Promote } else { &operation.task },
         interval: operation.interval,
         status: finished.status,
         code: finished.code,

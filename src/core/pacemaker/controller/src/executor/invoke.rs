@@ -10,15 +10,17 @@ use crate::{
 };
 use core_agents::{ExecStatus, ocf};
 use core_messages::departure::Departure;
-use core_messages::executor::{Activation, Command, Execution, Registration, options, rc_of};
+use core_messages::executor::{
+    Activation, Command, Execution, Registration, encode_time, encode_timeout, options, rc_of,
+};
 use core_scheduler_base::history::AgentMetadata;
 use core_status::Task;
 use core_types::Level;
 use core_xml::Document;
 use std::{rc::Rc, time::Duration};
 
-/// Delay from which on a recurring operation counts as successful before it runs, in milliseconds.
-const LONG_DELAY: i32 = 5 * 60 * 1000;
+/// Delay from which on a recurring operation counts as successful before it runs.
+const LONG_DELAY: Duration = Duration::from_mins(5);
 
 /// Returns why an operation cannot run now. Shutdown refuses starts, and a node that is no member refuses all but stops
 /// and notifications. No later transition would repeat a notification, but it needs a resource that `is_known` here.
@@ -189,8 +191,8 @@ impl Executor {
             action: Some(operation.task.name()),
             user_data: operation.key.as_deref(),
             interval: operation.interval,
-            timeout: operation.timeout,
-            start_delay: operation.start_delay,
+            timeout: encode_timeout(operation.timeout),
+            start_delay: encode_time(operation.start_delay),
         };
         let run =
             Command::execute(&execution, &operation.parameters).with_options(options::NOTIFY_CHANGES.cast_unsigned());

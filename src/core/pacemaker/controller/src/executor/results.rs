@@ -17,13 +17,13 @@ use crate::{
 use core_agents::{ExecStatus, ocf, output_lines};
 use core_cib_model::{
     status::names::{DEBUG_ORIGIN, NODE_STATE, REMOTE_NODE, SHUTDOWN_LOCK, STATUS},
-    values::format_millis,
+    values::{format_millis, to_millis},
 };
 use core_messages::{
     cib::{CallOptions, Command},
     controller::{part, task},
     departure::Departure,
-    executor::{Registration, ResultNotice},
+    executor::{Registration, ResultNotice, decode_time, decode_timeout, encode_timeout},
 };
 use core_scheduler_base::history::REPEATED;
 use core_status::Task;
@@ -54,8 +54,8 @@ impl Executor {
             agent: agent.unwrap_or_default(),
             task: Task::of(action),
             interval: fields.interval,
-            timeout: fields.timeout,
-            start_delay: fields.start_delay,
+            timeout: decode_timeout(fields.timeout),
+            start_delay: decode_time(fields.start_delay),
             key: fields.user_data.map(str::to_owned),
             parameters: parameters.collect(),
         };
@@ -274,7 +274,7 @@ fn log_result(finished: &Finished, context: &mut Context) {
     let (level, outcome) = match status {
         ExecStatus::Done => (Level::Notice, ocf::describe(*code).to_owned()),
         ExecStatus::Timeout => {
-            let limit = format_millis(u64::from(operation.timeout.unsigned_abs()));
+            let limit = format_millis(operation.timeout.map_or(0, to_millis).into());
             (Level::Error, format!("{} after {limit}", status.name()))
         }
         ExecStatus::Cancelled => (Level::Info, status.name().to_owned()),
@@ -305,7 +305,7 @@ fn send_resource_alert(finished: &Finished, context: &mut Context) {
         expected_code: operation.expected_code(),
         code: *code,
         status: *status,
-        duration: if is_unmeasured { operation.timeout } else { *execution },
+        duration: if is_unmeasured { encode_timeout(operation.timeout) } else { *execution },
     }));
 }
 

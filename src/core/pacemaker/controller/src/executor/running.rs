@@ -18,17 +18,13 @@ use core_cib_model::status::names;
 use core_messages::{
     controller::TransitionKey,
     departure::Departure,
-    executor::{Command, Registration, options},
+    executor::{Command, Registration, decode_time, options},
 };
 use core_status::Task;
 use std::time::Duration;
 
 /// Time by which this controller lets an operation time out before the DC would. Only its own record outlasts the next join.
 const LEAD: Duration = Duration::from_secs(1);
-
-fn duration(millis: i32) -> Duration {
-    Duration::from_millis(millis.max(0).unsigned_abs().into())
-}
 
 fn changes_resource(operation: &Operation) -> bool {
     operation.interval == 0 && !matches!(operation.task, Task::Monitor | Task::Notify)
@@ -37,7 +33,7 @@ fn changes_resource(operation: &Operation) -> bool {
 /// Returns how long this controller waits for the result of an operation that has begun.
 pub(super) fn result_timeout(operation: &Operation, context: &Context) -> Duration {
     let delay = context.options.network_delay;
-    allowed_time(duration(operation.timeout), delay) + delay.saturating_sub(LEAD).max(LEAD)
+    allowed_time(operation.timeout, delay) + delay.saturating_sub(LEAD).max(LEAD)
 }
 
 impl Executor {
@@ -73,7 +69,7 @@ impl Executor {
         }
 
         let node = operation.node.clone();
-        self.track(number, Pending::new(operation, Some(call), None), duration(execution), context);
+        self.track(number, Pending::new(operation, Some(call), None), decode_time(execution), context);
         context.send(self.report_running(node, context).message());
     }
 
@@ -91,7 +87,7 @@ impl Executor {
                 .into_iter()
                 .filter_map(|other| context.timers.time_left(Timer::Operation(other), context.now))
                 .max();
-            let own = duration(operation.start_delay) + result_timeout(operation, context);
+            let own = operation.start_delay + result_timeout(operation, context);
             context.start_timer(Timer::Operation(number), queue.unwrap_or_default() + own.saturating_sub(elapsed));
         }
         self.pending.insert(number, pending);
@@ -131,7 +127,7 @@ impl Executor {
         let operations = pending.filter_map(|(number, Pending { operation, .. })| {
             // the timer of an operation from this very step does not run yet, and those on connections have their own
             let time_left = context.timers.time_left(Timer::Operation(*number), context.now);
-            let time_left = time_left.unwrap_or(duration(operation.timeout) + context.options.network_delay);
+            let time_left = time_left.unwrap_or(operation.timeout.unwrap_or_default() + context.options.network_delay);
             Some(Running { resource: operation.resource.clone(), key: operation.key.clone()?, time_left })
         });
 

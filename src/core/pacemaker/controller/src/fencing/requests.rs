@@ -33,8 +33,8 @@ const RESERVED_CALLS: i32 = 100;
 const ANSWER_GRACE: Duration = Duration::from_secs(60);
 /// Delay before the fencers exchange their histories after the connection to a new fencer.
 const FIRST_HISTORY_DELAY: Duration = Duration::from_secs(30);
-/// Timeout of requests that fence no node, in seconds.
-const QUERY_TIMEOUT: i32 = 5;
+/// Timeout of requests that fence no node.
+const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Fencing {
     /// Handles a new connection to the fencer: sends the requests that have waited for it.
@@ -75,9 +75,9 @@ impl Fencing {
                 Some(Purpose::Watchdog) => handle_watchdog_nodes(&result, remotes, context),
                 None => {}
             },
-            Notification::Timeout(call, seconds) => {
+            Notification::Timeout(call, timeout) => {
                 if let Some(Purpose::Fence(number)) = self.requests.calls.get(&call).copied() {
-                    start_result_timer(number, seconds, context);
+                    start_result_timer(number, timeout, context);
                 }
             }
             Notification::Event(name, details) => match Event::named(&name) {
@@ -108,7 +108,7 @@ impl Fencing {
         options: Options,
         context: &mut Context,
     ) {
-        self.call_fencer(purpose, Call { request, options, timeout: QUERY_TIMEOUT }, context);
+        self.call_fencer(purpose, Call::new(request, options, QUERY_TIMEOUT), context);
     }
 
     /// Begins a fencing action of the transition. An incomplete action fails and aborts the transition.
@@ -137,14 +137,15 @@ impl Fencing {
 
         open.phase = Phase::Sent;
         let (FencingOrder { target, action, timeout, delay, .. }, id) = (open.order.clone(), open.action.id);
-        let text = format!("Requesting fencing ({action}) of node {target} | action={id} timeout={timeout}s");
+        let seconds = timeout.as_secs();
+        let text = format!("Requesting fencing ({action}) of node {target} | action={id} timeout={seconds}s");
         context.log(Level::Notice, "controld_execute_fence_action", text);
         // the last node may fence itself
         let is_alone = context.peers.count(Progress::Confirmed) == 1;
         let options = if is_alone { Options::ALLOW_SELF } else { Options::empty() };
-        let request = Request::Fence { target, action, tolerance: 0, delay };
-        start_result_timer(number, timeout.saturating_add(delay.max(0)), context);
-        self.call_fencer(Some(Purpose::Fence(number)), Call { request, options, timeout }, context);
+        let call = Call::new(Request::fence(target, &action, delay), options, timeout);
+        start_result_timer(number, timeout + delay.requested(), context);
+        self.call_fencer(Some(Purpose::Fence(number)), call, context);
     }
 
     /// Removes a request with its calls and timers.
@@ -265,9 +266,8 @@ impl Fencing {
     }
 }
 
-/// Gives the fencer a number of seconds for a request, and [`ANSWER_GRACE`].
-fn start_result_timer(number: u32, seconds: i32, context: &mut Context) {
-    let timeout = Duration::from_secs(seconds.max(0).unsigned_abs().into());
+/// Gives the fencer a time for a request, and [`ANSWER_GRACE`].
+fn start_result_timer(number: u32, timeout: Duration, context: &mut Context) {
     context.start_timer(Timer::Fencing(FencingTimer::Result(number)), timeout + ANSWER_GRACE);
 }
 

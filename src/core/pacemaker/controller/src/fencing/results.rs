@@ -86,7 +86,7 @@ impl Fencing {
         let rc = -errno::of(outcome);
         let description = details.describe();
         context.add_action(Action::Alert(Alert::Fencing { host: target.to_string(), description, rc }));
-        if action.eq_ignore_ascii_case("on") {
+        if details.is_unfencing() {
             let verb = if is_done { "was" } else { "could not be" };
             let text = format!("{target} {verb} unfenced by {delegate} at the request of {client}@{origin}{reason}");
             context.log(if is_done { Level::Notice } else { Level::Error }, FUNCTION, text);

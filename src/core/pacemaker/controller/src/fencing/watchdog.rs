@@ -15,6 +15,7 @@ use crate::{
     timers::{FencingTimer, Timer},
 };
 use core_agents::targets_in;
+use core_cib_model::values::FenceAction;
 use core_executor::check_watchdog_timeout;
 use core_messages::{
     controller::task,
@@ -72,7 +73,7 @@ impl Fencing {
         if !can_matter {
             return;
         }
-        let request = Request::Execute { device: DEVICE.to_owned(), action: "list".to_owned(), target: None };
+        let request = Request::execute(DEVICE, &FenceAction::List);
         self.query_fencer(Some(Purpose::Watchdog), request, Options::empty(), context);
         let interval = self.watchdog_interval;
         self.watchdog_interval = (interval * 2).min(INTERVAL_MAX);

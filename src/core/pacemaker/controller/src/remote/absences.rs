@@ -121,7 +121,7 @@ impl Absences {
         } else if context.now.monotonic < *until {
             *is_trying = false;
             schedule_try(context);
-        } else if context.options.recheck_interval.is_zero() {
+        } else if context.options.recheck_interval.is_none() {
             // The administrator wants no plan without an event. The other controllers' waits run out by themselves.
             self.0.remove(node);
         } else {
@@ -159,8 +159,7 @@ fn edits(notification: &Document, change: Change, id: &str) -> bool {
 
 /// Returns the monotonic time at which a wait ends that begins now.
 fn end_of_wait(context: &Context) -> Duration {
-    let recheck = context.options.recheck_interval;
-    context.now.monotonic + if recheck.is_zero() { PATIENCE } else { recheck }
+    context.now.monotonic + context.options.recheck_interval.unwrap_or(PATIENCE)
 }
 
 fn schedule_try(context: &mut Context) {

@@ -59,8 +59,7 @@ impl Remotes {
     /// within its timeout.
     pub(super) fn open_connection(&mut self, number: u32, executor: &Executor, context: &mut Context) {
         let Some(operation) = executor.operation(number) else { return };
-        let (node, timeout) =
-            (operation.resource.clone(), Duration::from_millis(operation.timeout.unsigned_abs().into()));
+        let (node, timeout) = (operation.resource.clone(), operation.connection_timeout());
         let is_guest = operation.meta("container").is_some();
         let until = context.now.monotonic + timeout;
         let has_crashed = self.connections.get(&node).map_or(context.settings.is_restarted, |last| last.has_crashed);
@@ -218,14 +217,14 @@ impl Remotes {
     /// result is "not running". A failure that is not recovered yet is repeated instead: the node may still run resources.
     pub(super) fn run_connection_monitor(&self, number: u32, executor: &mut Executor, context: &mut Context) {
         let Some(operation) = executor.operation(number) else { return };
-        let (node, timeout) = (operation.resource.clone(), operation.timeout.unsigned_abs());
+        let (node, timeout) = (operation.resource.clone(), operation.connection_timeout());
         if !self.is_connected(&node) {
             let is_lost = executor.ends_with_failure(&context.own.name, &node);
             let result = if is_lost { FAILED } else { (ocf::NOT_RUNNING, ExecStatus::Done) };
             return end_on_connection(number, result, "Remote connection inactive", executor, context);
         }
         let timer = Timer::Connection(number, ConnectionTimer::Timeout);
-        context.start_timer(timer, Duration::from_millis(timeout.into()));
+        context.start_timer(timer, timeout);
         executor.call_executor(&node, crate::executor::Call::Poke(number), Command::poke(), context);
     }
 

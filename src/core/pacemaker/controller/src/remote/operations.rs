@@ -10,7 +10,6 @@ use crate::{
 use core_agents::{ExecStatus, ocf};
 use core_messages::executor::REMOTE_PORT;
 use core_status::Task;
-use std::time::Duration;
 
 const DONE: (i32, ExecStatus) = (ocf::OK, ExecStatus::Done);
 pub(super) const FAILED: (i32, ExecStatus) = (ocf::UNKNOWN_ERROR, ExecStatus::Error);
@@ -18,14 +17,14 @@ pub(super) const FAILED: (i32, ExecStatus) = (ocf::UNKNOWN_ERROR, ExecStatus::Er
 impl Remotes {
     /// Starts a pending operation on a remote connection, after its start delay.
     pub(crate) fn schedule_on_connection(&mut self, number: u32, executor: &mut Executor, context: &mut Context) {
-        let Some(delay) = executor.operation(number).map(|operation| operation.start_delay.unsigned_abs()) else {
+        let Some(delay) = executor.operation(number).map(|operation| operation.start_delay) else {
             return;
         };
-        if delay == 0 {
+        if delay.is_zero() {
             self.run_on_connection(number, executor, context);
         } else {
             let timer = Timer::Connection(number, ConnectionTimer::Begin);
-            context.start_timer(timer, Duration::from_millis(delay.into()));
+            context.start_timer(timer, delay);
         }
     }
 
@@ -33,7 +32,7 @@ impl Remotes {
     /// up to half its timeout for the takeover.
     fn run_on_connection(&mut self, number: u32, executor: &mut Executor, context: &mut Context) {
         let Some(operation) = executor.operation(number) else { return };
-        let (node, timeout) = (operation.resource.clone(), operation.timeout.unsigned_abs());
+        let (node, timeout) = (operation.resource.clone(), operation.connection_timeout());
         match operation.task {
             Task::Start | Task::MigrateFrom => {
                 self.absences.end(&node, context);
@@ -42,7 +41,7 @@ impl Remotes {
             Task::Monitor => self.run_connection_monitor(number, executor, context),
             Task::Stop if self.awaits_takeover(&node) => {
                 let timer = Timer::Connection(number, ConnectionTimer::Takeover);
-                context.start_timer(timer, Duration::from_millis(u64::from(timeout / 2)));
+                context.start_timer(timer, timeout / 2);
             }
             Task::Stop => {
                 self.absences.handle_stop(operation, endpoint(operation, context), context);

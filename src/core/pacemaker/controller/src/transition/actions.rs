@@ -195,7 +195,7 @@ fn log_action(step: &Step, is_local: bool, context: &mut Context) {
 fn record_timeout(step: &Step, operation: &Operation, context: &mut Context) {
     let record = Record {
         rsc: &operation.resource,
-        task: operation.task.name(),
+        task: &operation.task,
         interval: operation.interval,
         status: ExecStatus::Timeout,
         code: ocf::UNKNOWN_ERROR,

@@ -118,11 +118,12 @@ impl Order {
         context: &mut Context,
     ) -> Option<Action> {
         let usage = Usage::of(active.iter().filter_map(|id| self.needs.get(id)));
-        let is_below = |count: Option<&usize>, max: usize| max == 0 || count.is_none_or(|count| *count < max);
+        let is_below =
+            |count: Option<&usize>, max: Option<usize>| count.zip(max).is_none_or(|(count, max)| *count < max);
         let has_free_slot = is_below(Some(&usage.total), jobs.total_jobs_max(graph.jobs_max, context));
         let has_room = |host: &str, is_migration: bool, context: &Context| {
             let may_migrate = !is_migration || is_below(usage.migrations.get(host), graph.migrations_max);
-            has_free_slot && may_migrate && is_below(usage.operations.get(host), jobs.jobs_max(host, context))
+            has_free_slot && may_migrate && is_below(usage.operations.get(host), Some(jobs.jobs_max(host, context)))
         };
 
         let has_ended = |id: &i64| started.contains(id) && !active.contains(id);

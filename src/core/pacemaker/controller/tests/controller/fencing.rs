@@ -50,7 +50,7 @@ fn a_waiting_request_is_dropped_when_the_quorum_is_lost() {
 fn a_request_without_an_answer_fails_after_the_time_that_the_fencer_names() {
     let mut cluster = without_node_3();
     cluster.run(&[fencing("reboot")]);
-    let longer = Notification::Timeout(cluster.fencer_calls.last().unwrap().1, 200);
+    let longer = Notification::Timeout(cluster.fencer_calls.last().unwrap().1, std::time::Duration::from_secs(200));
     cluster.with(1, |controller, now| controller.handle_fencer_message(longer, now));
     cluster.pass_seconds(259);
     assert_eq!(cluster.state(1), State::Running);

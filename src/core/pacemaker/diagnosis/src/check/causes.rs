@@ -60,12 +60,12 @@ impl Bench {
     /// elsewhere can wait for that, which no simulation shows.
     fn find_endless_wait(&self, node: &str, delegates: usize) -> Option<Down> {
         let status = &self.status;
-        let id = status[status.nodes.find(node)?].connection.filter(|id| status[*id].reconnect_interval == 0)?;
-        let (threshold, expiry) = (status[id].migration_threshold, status[id].failure_timeout.saturating_mul(1000));
-        let attempt = timeout_of(status, id, &Task::Start, 0).unwrap_or(0);
+        let id = status[status.nodes.find(node)?].connection.filter(|id| status[*id].reconnect_interval.is_none())?;
+        let threshold = status[id].migration_threshold;
+        let round = timeout_of(status, id, &Task::Start, 0).saturating_mul(delegates.try_into().unwrap_or(u32::MAX));
         let is_endless = threshold == 0
             || (threshold >= INFINITY && !status.options.start_failure_is_fatal)
-            || (1..attempt.saturating_mul(i64::try_from(delegates).unwrap_or(i64::MAX))).contains(&expiry);
+            || status[id].failure_timeout.is_some_and(|expiry| expiry < round);
         let only_there = self.services.iter().filter(|(_, instances)| {
             instances.iter().all(|own| own.node == node)
                 || instances.iter().any(|own| own.node == node && own.is_promoted)

@@ -12,7 +12,7 @@ use core_cib_model::values::INFINITY;
 use core_fencer::Coverage;
 use core_messages::fencer::{HistoryEntry, State};
 use core_scheduler::enumerate;
-use core_status::{Status, without_instance};
+use core_status::{Status, Task, without_instance};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Age in seconds up to which a failed fencing predicts the next one. An older one only casts doubt on it.
@@ -50,7 +50,7 @@ fn tested_id(call: &Call) -> &str {
 /// Returns whether a call needs its node to be ready for a service. A fence device works without being started.
 fn is_takeover(bench: &Bench, call: &Call) -> bool {
     let resources = &bench.status.resources;
-    ["start", "promote", "migrate_from"].contains(&call.task.as_str())
+    matches!(call.task, Task::Start | Task::Promote | Task::MigrateFrom)
         && !resources.find_for_user(&call.resource).is_some_and(|rsc| resources.definition(rsc).is_of_class("stonith"))
 }
 
@@ -59,7 +59,7 @@ pub(super) fn failed_starts(bench: &Bench, calls: &[Call]) -> FailedStarts {
     let is_broken = |call: &&Call| {
         bench.readiness.of(tested_id(call), &call.node).is_some_and(|own| own.certainty == Certainty::Broken)
     };
-    let failing = calls.iter().filter(is_broken).filter(|call| call.task != "promote" && is_takeover(bench, call));
+    let failing = calls.iter().filter(is_broken).filter(|call| call.task != Task::Promote && is_takeover(bench, call));
     failing.map(|call| (call.resource.clone(), call.node.clone())).collect()
 }
 
@@ -112,7 +112,7 @@ pub(super) fn unfit_promotions(bench: &Bench, calls: &[Call]) -> Vec<Down> {
         let reason = format!("{id} is promoted on {node}, although {}", evidence.reason);
         (evidence.certainty == Certainty::Broken).then(|| Down::because(reason, repair_advice(id, node)))
     };
-    calls.iter().filter(|call| call.task == "promote").filter_map(describe).collect()
+    calls.iter().filter(|call| call.task == Task::Promote).filter_map(describe).collect()
 }
 
 /// Returns what `verify` has found against fencing a target with a device, and what to do.
@@ -201,7 +201,7 @@ pub(super) fn assumptions(
     }
     for call in calls.iter().filter(|call| is_takeover(bench, call)) {
         let id = tested_id(call).to_owned();
-        let subject = if call.task == "promote" { Subject::Promotion(id) } else { Subject::Resource(id) };
+        let subject = if call.task == Task::Promote { Subject::Promotion(id) } else { Subject::Resource(id) };
         doubts.extend(bench.readiness.doubt(&subject, &call.node).or_else(|| warning_about(bench, tested_id(call))));
     }
 

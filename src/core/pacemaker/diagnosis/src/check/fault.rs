@@ -12,7 +12,7 @@ use crate::{
 };
 use core_cib_model::values::INFINITY;
 use core_scheduler::{Events, enumerate};
-use core_status::{NodeIndex, Operation, Role, RscFlags, RscId, Status, operation_key};
+use core_status::{NodeIndex, Operation, Role, RscFlags, RscId, Status, Task, operation_key};
 use std::{
     collections::{BTreeSet, HashSet},
     fmt,
@@ -380,7 +380,7 @@ impl Bench {
             is_dragged && forecast.services.get(name).is_some_and(|all| all.iter().any(|own| own.is_promoted))
         };
         let disturbs_base = |call: &Call| {
-            ["stop", "demote"].contains(&call.task.as_str())
+            matches!(call.task, Task::Stop | Task::Demote)
                 && self.families.is_base(&call.resource)
                 && !has_arrived(&call.resource)
         };
@@ -399,7 +399,7 @@ impl Bench {
         let was_clean =
             |name: &String| self.status.nodes.find(name).is_some_and(|node| !self.status[node].is_unclean());
         let stopped =
-            forecast.calls.iter().filter(|call| call.task == "stop" && self.services.contains_key(&call.resource));
+            forecast.calls.iter().filter(|call| call.task == Task::Stop && self.services.contains_key(&call.resource));
         let runs_on = |name: &String, node: &String| {
             forecast.services.get(name).is_some_and(|all| all.iter().any(|own| own.node == *node))
         };

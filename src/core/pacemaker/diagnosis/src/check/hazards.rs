@@ -7,7 +7,11 @@ use crate::{
     readiness::subjects::{agent_name, configured, devices},
     ties::{Graph, outermost, read_ties},
 };
-use core_cib_model::values::{is_true, parse_millis};
+use core_cib_model::{
+    meta::{REQUIRES, Requirement},
+    options::{FENCING_TIMEOUT, HAVE_WATCHDOG},
+    values::{FenceAction, parse_timeout},
+};
 use core_fencer::READ_ONLY_ACTIONS;
 use core_status::{NoQuorumPolicy, RscFlags, RscId, Status, Task};
 use std::{collections::BTreeMap, path::Path};
@@ -64,7 +68,7 @@ fn of_cluster(bench: &Bench) -> Vec<Finding> {
     }
     let has_watchdog = bench.status.nodes.ids().any(|node| bench.coverage.has_watchdog(&bench.status[node].name));
     if options.fencing_enabled && has_watchdog {
-        if options.text("have-watchdog").is_some_and(|value| !is_true(value)) {
+        if !options.all.get(HAVE_WATCHDOG) {
             let text = "stonith-watchdog-timeout is set, but the cluster has not found sbd: no lost node resets itself";
             add(Warning, "have-watchdog", text, "Enable sbd on all nodes, or remove the option");
         }
@@ -132,7 +136,8 @@ fn of_recovery(status: &Status, rsc: RscId) -> Option<Finding> {
     }
     let severity = if STORAGE_AGENTS.contains(&agent_name(status, rsc)) { Critical } else { Warning };
     let stop = status.operations(rsc).settings("stop", 0, &Task::Stop);
-    let skips_fencing = matches!(status.resources.meta(rsc, "requires"), Some("nothing" | "quorum"));
+    let skips_fencing =
+        matches!(status.resources.meta(rsc, REQUIRES), Some(Requirement::Nothing | Requirement::Quorum));
 
     let problem = if stop.meta.get("on-fail").is_some_and(|policy| policy == "ignore") {
         (severity, "ignores a failed stop, and can then run twice", "Remove on-fail=ignore from its stop")
@@ -177,11 +182,14 @@ fn of_device(bench: &Bench, rsc: RscId) -> Option<Finding> {
     let has_levels =
         status.input.section("fencing-topology").is_some_and(|levels| status.input.cib.child(levels, None).is_some());
     let actions = [get(&format!("pcmk_{}_action", status.options.fence_action)), get("action")];
-    let is_idle = actions.iter().any(|action| action == "on" || READ_ONLY_ACTIONS.contains(&action.as_str()));
+    let is_idle = actions
+        .iter()
+        .any(|action| FenceAction::of(action).is_unfencing() || READ_ONLY_ACTIONS.contains(&action.as_str()));
 
-    let own_timeout = parse_millis(&get(&format!("pcmk_{}_timeout", status.options.fence_action)));
-    let timeout = own_timeout.or_else(|| status.options.text("stonith-timeout").and_then(parse_millis));
-    let is_too_late = parse_millis(&get("delay")).zip(timeout).is_some_and(|(delay, timeout)| delay >= timeout);
+    let device = bench.coverage.definition(&status.resources.definition(rsc).id);
+    let own_timeout = device.and_then(|device| device.timeout(&status.options.fence_action));
+    let timeout = own_timeout.unwrap_or(status.options.all.get(FENCING_TIMEOUT));
+    let is_too_late = parse_timeout(&get("delay")).is_some_and(|delay| delay >= timeout);
 
     let problem = if is_too_late {
         (Critical, "has a delay that uses up the fencing timeout", "Use pcmk_delay_base instead, or raise the timeout")

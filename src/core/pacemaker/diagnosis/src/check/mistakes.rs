@@ -2,9 +2,11 @@
 
 use super::{Bench, Surroundings, disks, fault::monitor_of, hazards, links, plugs, spelling, timeouts};
 use crate::{Finding, Severity, advice, forecast::service_of, readiness::subjects::configured, shell_word};
+use core_cib_model::options::{FENCING_ENABLED, Setting};
 use core_fencer::Means;
 use core_scheduler::{Plan, enumerate};
 use core_status::{NoQuorumPolicy, Role, RscFlags, RscId, Status};
+use std::time::Duration;
 
 /// The parameters that agents handle without listing them.
 const COMMON_PARAMETERS: [&str; 4] = ["OCF_CHECK_LEVEL", "trace_ra", "trace_dir", "trace_file"];
@@ -51,7 +53,7 @@ fn of_fencing(bench: &Bench, members: &[&str]) -> Vec<Finding> {
     let status = &bench.status;
     if !status.options.fencing_enabled {
         let text = "Fencing is disabled: after a network split, resources can run twice and damage data";
-        let option = core_cib_model::options::preferred_name("stonith-enabled", status.input.release);
+        let option = FENCING_ENABLED.option.preferred_name(status.input.release);
         let advice = format!("Configure a fence device or sbd, and set {option}=true");
         return vec![Finding::new(Severity::Critical, "no-fencing", "stonith-enabled", text).advise(advice)];
     }
@@ -85,10 +87,10 @@ fn of_fence_race(bench: &Bench, members: &[&str]) -> Option<Finding> {
     let options = &bench.status.options;
     let [one, other] = *members else { return None };
     let [first, second] = [one, other].map(|node| bench.coverage.first_means(node, members));
-    let delay = |all: &[Means]| all.iter().map(|means| means.delay_base).reduce(i32::saturating_add);
+    let delay = |all: &[Means]| all.iter().map(|means| means.delay_base).reduce(Duration::saturating_add);
     let is_random = first.iter().chain(&second).any(|means| means.delay_max > means.delay_base);
-    let has_priorities =
-        options.priority_fencing_delay > 0 && bench.status.nodes.ids().any(|node| bench.status[node].priority > 0);
+    let has_priorities = options.priority_fencing_delay.is_some()
+        && bench.status.nodes.ids().any(|node| bench.status[node].priority > 0);
     let can_both_go_on = bench.votes.can_both_go_on() || options.no_quorum_policy == NoQuorumPolicy::Ignore;
     let is_race = delay(&first).is_some() && delay(&first) == delay(&second) && !is_random && !has_priorities;
     (options.fencing_enabled && can_both_go_on && is_race).then(|| {
@@ -107,7 +109,7 @@ fn of_options(status: &Status, members: usize) -> impl Iterator<Item = Finding> 
     let text = "With no-quorum-policy=ignore, a node that is cut off goes on, and can fence the others";
     let ignored = Finding::new(Severity::Warning, "no-quorum-policy", "", text)
         .advise("Remove the option. For two nodes, set two_node in corosync.conf, or add a quorum device");
-    let invalid = status.options.invalid.iter().map(|(name, value)| {
+    let invalid = status.options.invalid().map(|Setting { name, text: value, .. }| {
         let text = format!("The option {name} has the invalid value '{value}', so its default counts");
         Finding::new(Severity::Warning, "invalid-option", name, text)
             .advise(advice::for_invalid_option(status, name, value))

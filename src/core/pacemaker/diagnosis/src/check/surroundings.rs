@@ -7,7 +7,10 @@ use core_fencer::Coverage;
 use core_messages::fencer::HistoryEntry;
 use core_status::{Definition, Input, Status};
 use core_xml::Document;
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 /// The votes of a partition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -58,10 +61,10 @@ pub struct Corosync {
     pub votes: Votes,
     /// The number of configured links.
     pub links: usize,
-    /// The time until a new membership without a lost node, in milliseconds: `token` and `consensus`.
-    pub detection: i64,
-    /// The `sync_timeout` of the quorum device in milliseconds, if there is one.
-    pub device_sync: Option<i64>,
+    /// The time until a new membership without a lost node: `token` and `consensus`.
+    pub detection: Duration,
+    /// The `sync_timeout` of the quorum device, if there is one.
+    pub device_sync: Option<Duration>,
 }
 
 /// The settings of sbd.

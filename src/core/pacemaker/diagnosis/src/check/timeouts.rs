@@ -1,20 +1,25 @@
-//! Finds timeouts that do not fit together, or that are below an agent's advice. All times are in milliseconds.
+//! Finds timeouts that do not fit together, or that are below an agent's advice.
 
 use super::{Bench, Corosync, Surroundings};
 use crate::{
     Finding, Severity,
     readiness::subjects::{devices, is_promotable, is_sbd_agent},
 };
-use core_cib_model::values::{parse_interval, parse_millis, watchdog_timeout};
+use core_cib_model::{
+    options::{FENCING_TIMEOUT, WATCHDOG_TIMEOUT},
+    values::parse_timeout,
+};
+use core_fencer::is_readable;
 use core_scheduler::enumerate;
 use core_status::{RscId, Status, Task};
+use std::time::Duration;
 
 /// The longest time for `token` and `consensus` that leaves room below a watchdog of 60 s, in seconds.
-const DETECTION_MAX: i64 = 40;
+const DETECTION_MAX: u128 = 40;
 
 /// Returns a time in whole seconds, rounded up.
-fn seconds(millis: i64) -> i64 {
-    millis.saturating_add(999) / 1000
+fn seconds(time: Duration) -> u128 {
+    time.as_millis().div_ceil(1000)
 }
 
 /// Finds that a lost node stops the ring for nearly as long as a watchdog of 60 s allows. Cloud providers require such a
@@ -30,18 +35,18 @@ pub(super) fn of_detection(corosync: &Corosync) -> Option<Finding> {
 /// Compares the timeouts of sbd, corosync and pacemaker's fencing.
 pub(super) fn of_fencing(bench: &Bench, members: &[&str], surroundings: &Surroundings) -> Vec<Finding> {
     let options = &bench.status.options;
-    let fencing = options.text("stonith-timeout").and_then(parse_millis).unwrap_or(0);
+    let fencing = options.all.get(FENCING_TIMEOUT);
     let corosync = surroundings.corosync.clone().unwrap_or_default();
     // a fifth more, as sbd's manual advises, and the time for which corosync may hold back the result
-    let with_margin = |wait: i64| wait.saturating_add(wait / 5).saturating_add(corosync.detection);
+    let with_margin = |wait: Duration| wait + wait / 5 + corosync.detection;
     let means: Vec<_> = members.iter().flat_map(|node| bench.coverage.means(node, members)).collect();
     let headers = surroundings.sbd.iter().flat_map(|sbd| &sbd.devices);
-    let disks: Vec<(&String, [i64; 2])> = headers
-        .filter_map(|(path, timeouts)| Some((path, timeouts.as_ref()?.map(|time| i64::from(time) * 1000))))
+    let disks: Vec<(&String, [Duration; 2])> = headers
+        .filter_map(|(path, timeouts)| Some((path, timeouts.as_ref()?.map(|time| Duration::from_secs(time.into())))))
         .collect();
     let mut findings = Vec::new();
     // `reason` says what the least value is, and what happens below it.
-    let mut add = |severity, name: &str, actual: i64, least: i64, reason: &str| {
+    let mut add = |severity, name: &str, actual: Duration, least: Duration, reason: &str| {
         if options.fencing_enabled && actual < least {
             let text = format!("{name} is {} s, less than {reason}", seconds(actual));
             let advice = format!("Raise it to {} s or more", seconds(least));
@@ -51,14 +56,14 @@ pub(super) fn of_fencing(bench: &Bench, members: &[&str], surroundings: &Surroun
     for (path, [watchdog, msgwait]) in &disks {
         let severity = if msgwait <= watchdog { Severity::Critical } else { Severity::Warning };
         let reason = "twice its watchdog timeout: a node may still run when it counts as fenced";
-        add(severity, &format!("msgwait of {path}"), *msgwait, 2 * watchdog, reason);
+        add(severity, &format!("msgwait of {path}"), *msgwait, *watchdog * 2, reason);
     }
     if let Some(msgwait) = disks.iter().map(|(_, [_, msgwait])| *msgwait).max() {
         for means in means.iter().filter(|means| is_sbd_agent(&means.agent)) {
             let name = means
                 .timeout
                 .map_or_else(|| "stonith-timeout".to_owned(), |_| format!("The timeout of {}", means.device));
-            let actual = means.timeout.map_or(fencing, |time| i64::from(time) * 1000);
+            let actual = means.timeout.unwrap_or(fencing);
             let severity = if actual <= msgwait {
                 Severity::Critical
             } else if actual < msgwait + msgwait / 5 {
@@ -76,8 +81,8 @@ pub(super) fn of_fencing(bench: &Bench, members: &[&str], surroundings: &Surroun
             );
         }
     }
-    let self_fencing = watchdog_timeout(options.text("stonith-watchdog-timeout"), surroundings.sbd_timeout());
-    if self_fencing > 0 {
+    let self_fencing = options.all.get(WATCHDOG_TIMEOUT).resolve(surroundings.sbd_timeout());
+    if let Some(self_fencing) = self_fencing {
         add(
             Severity::Warning,
             "stonith-timeout",
@@ -87,56 +92,41 @@ pub(super) fn of_fencing(bench: &Bench, members: &[&str], surroundings: &Surroun
         );
     }
     let of_disk = disks.first().map(|(_, [watchdog, _])| *watchdog);
-    let watchdog = of_disk.or_else(|| surroundings.sbd_timeout().and_then(parse_millis));
-    if let Some(watchdog) = watchdog.filter(|_| self_fencing > 0 && surroundings.sbd.is_some()) {
+    let watchdog = of_disk.or_else(|| surroundings.sbd_timeout().and_then(parse_timeout));
+    if let Some((watchdog, self_fencing)) = watchdog.zip(self_fencing)
+        && surroundings.sbd.is_some()
+    {
         let severity = if self_fencing <= watchdog { Severity::Critical } else { Severity::Warning };
         let reason = "twice sbd's watchdog timeout: a node may still run when it counts as fenced";
-        add(severity, "stonith-watchdog-timeout", self_fencing, watchdog.saturating_mul(2), reason);
-        if let Some(sync) = corosync.device_sync.filter(|_| disks.is_empty()) {
+        add(severity, "stonith-watchdog-timeout", self_fencing, watchdog * 2, reason);
+        if let Some(sync) = corosync.device_sync
+            && disks.is_empty()
+        {
             let reason =
                 "the quorum device's sync_timeout with a margin: a node can learn too late that it has lost its quorum";
-            add(Severity::Critical, "SBD_WATCHDOG_TIMEOUT", watchdog, sync.saturating_add(1000), reason);
+            add(Severity::Critical, "SBD_WATCHDOG_TIMEOUT", watchdog, sync + Duration::from_secs(1), reason);
         }
     }
-    if options.priority_fencing_delay > 0 {
-        let longest = means.iter().map(|means| i64::from(means.delay_max)).max().unwrap_or(0);
+    if let Some(delay) = options.priority_fencing_delay {
+        let longest = means.iter().map(|means| means.delay_max).max().unwrap_or_default();
         let reason = "twice the devices' delay: the node with the more important resources can lose";
-        add(
-            Severity::Warning,
-            "priority-fencing-delay",
-            i64::from(options.priority_fencing_delay) * 1000,
-            longest * 2000,
-            reason,
-        );
+        add(Severity::Warning, "priority-fencing-delay", delay, longest * 2, reason);
     }
     findings.dedup();
     findings
 }
 
-/// Returns whether the fencer can read a device's parameter, if that is a time.
-fn is_readable(name: &str, value: &str) -> bool {
-    let is_time = |text: &str| parse_interval(text).is_some();
-    match name.strip_prefix("pcmk_") {
-        Some("delay_base") if value.contains(':') => {
-            let mut entries = value.split([';', ' ', '\t']).filter(|entry| !entry.is_empty());
-            entries.all(|entry| is_time(entry.split_once(':').map_or(entry, |(_, delay)| delay)))
-        }
-        Some(rest) if rest.starts_with("delay_") || rest.ends_with("_timeout") => value.is_empty() || is_time(value),
-        _ => true,
-    }
-}
-
 /// Finds the times in the settings of sbd and of fence devices that Pacemaker cannot read.
 pub(super) fn find_unreadable(status: &Status, surroundings: &Surroundings) -> Vec<Finding> {
     let mut findings = Vec::new();
-    if let Some(value) = surroundings.sbd_timeout().filter(|value| parse_millis(value).is_none()) {
+    if let Some(value) = surroundings.sbd_timeout().filter(|value| parse_timeout(value).is_none()) {
         let text = format!("Pacemaker cannot read SBD_WATCHDOG_TIMEOUT='{value}', so nothing is compared with it");
         let advice = "Write only the seconds. A comment needs a line of its own";
         findings.push(Finding::new(Severity::Warning, "invalid-option", "SBD_WATCHDOG_TIMEOUT", text).advise(advice));
     }
     for (id, rsc) in devices(status) {
         let parameters = status.parameters(rsc, None);
-        for (name, _) in parameters.iter().filter(|(name, value)| !is_readable(name, value)) {
+        for (name, _) in parameters.iter().filter(|(name, value)| !is_readable(name, value, status.input.release)) {
             let text = format!("The fencer cannot read {name} of {id} as a time");
             findings.push(Finding::new(Severity::Warning, "invalid-option", id, text).advise("Write it like 10s"));
         }
@@ -145,8 +135,8 @@ pub(super) fn find_unreadable(status: &Status, surroundings: &Surroundings) -> V
 }
 
 /// Returns the timeout of a primitive's operation.
-pub(crate) fn timeout_of(status: &Status, rsc: RscId, task: &Task, interval: u32) -> Option<i64> {
-    status.operations(rsc).settings(task.name(), interval, task).meta.get("timeout")?.parse().ok()
+pub(crate) fn timeout_of(status: &Status, rsc: RscId, task: &Task, interval: u32) -> Duration {
+    status.operations(rsc).settings(task.name(), interval, task).timeout()
 }
 
 /// Compares the timeouts of a primitive's operations with the advice in its agent's metadata.
@@ -167,7 +157,7 @@ pub(super) fn of_operations(status: &Status, rsc: RscId, surroundings: &Surround
         let advised =
             agent.actions.iter().filter(|action| action.name == task.name()).filter_map(|action| action.timeout).min();
         let actual = timeout_of(status, rsc, &task, interval);
-        if let Some((actual, advised)) = actual.zip(advised).filter(|(actual, advised)| actual < advised) {
+        if let Some(advised) = advised.filter(|advised| actual < *advised) {
             short.push(format!("{task} ({} s instead of {} s)", seconds(actual), seconds(advised)));
         }
     }

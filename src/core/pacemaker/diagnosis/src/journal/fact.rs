@@ -3,6 +3,7 @@
 use super::{Execution, Observation, format_duration};
 use crate::{Trigger, TriggerKind};
 use core_scheduler::enumerate;
+use core_status::Task;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -15,6 +16,20 @@ const TEXT_MAX: usize = 400;
 /// Returns a text, cut to [`TEXT_MAX`] characters.
 pub(crate) fn shorten(text: &str) -> String {
     text.chars().take(TEXT_MAX).collect()
+}
+
+/// Stores a task as its name.
+mod task_name {
+    use core_status::Task;
+    use serde::{Deserialize, Deserializer, Serializer};
+
+    pub(super) fn serialize<S: Serializer>(task: &Task, to: S) -> Result<S::Ok, S::Error> {
+        to.serialize_str(task.name())
+    }
+
+    pub(super) fn deserialize<'a, D: Deserializer<'a>>(from: D) -> Result<Task, D::Error> {
+        Ok(Task::of(&String::deserialize(from)?))
+    }
 }
 
 /// A fact, and when the node learned of it.
@@ -162,14 +177,16 @@ pub enum Fact {
         /// Where.
         place: Place,
         /// The action, such as `start`.
-        task: String,
+        #[serde(with = "task_name")]
+        task: Task,
     },
     /// An action has ended, or a monitor has failed.
     End {
         /// Where.
         place: Place,
         /// The action.
-        task: String,
+        #[serde(with = "task_name")]
+        task: Task,
         /// Its duration.
         took: Millis,
         /// The reason if it has failed.
@@ -281,11 +298,11 @@ impl fmt::Display for Fact {
             Fact::Fencing { node, failure, .. } => write!(to, "fencing of {node} failed{}", clause(": ", failure)),
             Fact::Begin { place, task } => write!(to, "{task} of {place} initiated"),
             Fact::End { place: Place { resource, node }, task, took, failure: None } => {
-                let verb = match task.as_str() {
-                    "start" => "started",
-                    "stop" => "stopped",
-                    "promote" => "was promoted",
-                    "demote" => "was demoted",
+                let verb = match task {
+                    Task::Start => "started",
+                    Task::Stop => "stopped",
+                    Task::Promote => "was promoted",
+                    Task::Demote => "was demoted",
                     other => &format!("completed {other}"),
                 };
                 write!(to, "{resource} {verb} on {node} ({})", format_duration(*took))

@@ -4,6 +4,7 @@ use super::{
     Absence, Cause, Entry, Fact, Interruption, Journal, Millis, Observation, Origin, Place, Presence, Sign, downtime,
 };
 use crate::TriggerKind;
+use core_status::Task;
 use std::{collections::BTreeMap, ops::Range, ptr};
 
 /// Time for which an incident can still have consequences once its resources are back, or down as planned.
@@ -149,14 +150,14 @@ fn detection(lane: Lane<'_>, at: Millis, unnoticed: Option<Millis>) -> Option<Sp
 struct Pending<'a> {
     /// Since when each lost node has waited for the next result of its fencing.
     fencings: BTreeMap<&'a str, Millis>,
-    actions: BTreeMap<&'a Place, (Millis, &'a str)>,
+    actions: BTreeMap<&'a Place, (Millis, &'a Task)>,
 }
 
 /// Returns the span of an action.
-fn action<'a>(place: &'a Place, task: &str, time: Range<Millis>, failure: Option<&str>) -> Span<'a> {
+fn action<'a>(place: &'a Place, task: &Task, time: Range<Millis>, failure: Option<&str>) -> Span<'a> {
     let (phase, text) = match (failure, task) {
         (Some(reason), _) => (Phase::Failure, format!("{task} on {} fails: {reason}", place.node)),
-        (None, "stop" | "demote") => (Phase::Stop, format!("{task} on {}", place.node)),
+        (None, Task::Stop | Task::Demote) => (Phase::Stop, format!("{task} on {}", place.node)),
         (None, _) => (Phase::Start, format!("{task} on {}", place.node)),
     };
     Span { lane: Lane::Resource(&place.resource), phase, time, text }
@@ -190,10 +191,10 @@ impl<'a> Pending<'a> {
             }
             Fact::Begin { place, task } => drop(self.actions.insert(place, (*at, task))),
             Fact::End { place, task, took, failure } => {
-                let begin = self.actions.remove(place).filter(|(_, own)| own == task).map(|(begin, _)| begin);
+                let begin = self.actions.remove(place).filter(|(_, own)| *own == task).map(|(begin, _)| begin);
                 let begin = begin.unwrap_or(at.saturating_sub(*took).clamp(0, *at));
                 spans.push(action(place, task, begin..*at, failure.as_deref()));
-                if task == "stop" && failure.is_some() {
+                if *task == Task::Stop && failure.is_some() {
                     self.fencings.entry(&place.node).or_insert(*at);
                 }
             }
@@ -356,7 +357,7 @@ impl<'a> Tracer<'a> {
                 (resource, outage.unwrap_or_else(|| self.trace_cause(&fall.cause, at)))
             }
             Fact::End { place, task, failure: Some(_), .. } => {
-                let recovery = self.find_recovery(&place.resource, since).filter(|_| task != "monitor");
+                let recovery = if *task == Task::Monitor { None } else { self.find_recovery(&place.resource, since) };
                 let index = self.trace_failure(&place.resource, recovery, at);
                 (&place.resource, self.tie(Root::FailureOn(&place.node), Some(index), at))
             }

@@ -1,6 +1,7 @@
 //! Knows which instances of each resource work, and turns their changes into facts.
 
 use super::{Cause, Fact, Fall, Level, Millis, Observation, Place, Sign};
+use core_status::Task;
 use std::collections::BTreeMap;
 
 /// What is known about a resource on a node.
@@ -111,8 +112,8 @@ impl Instances {
             Fact::End { place, task, failure, .. } => {
                 let instance = self.at_mut(place);
                 // the source of a migration counts as active until its stop
-                instance.is_unsettled = failure.is_some() || task == "migrate_to";
-                instance.has_failed_monitor = task == "monitor";
+                instance.is_unsettled = failure.is_some() || *task == Task::MigrateTo;
+                instance.has_failed_monitor = *task == Task::Monitor;
             }
             Fact::Observation(Observation { sign: Sign::DoubleRun { resource, .. }, .. }) => {
                 self.0.entry(resource.clone()).or_default().is_doubled = true;

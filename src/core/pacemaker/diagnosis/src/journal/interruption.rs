@@ -1,7 +1,8 @@
 //! Pairs each fall of an instance with the rise that has ended it.
 
-use super::{Absence, Entry, Fact, Fall, Journal, Level, Millis, Place, Presence, Reason};
+use super::{Absence, Entry, Fact, Fall, Journal, Level, Millis, Place, Presence, Reason, operation::PROBE};
 use core_scheduler::Happening;
+use core_status::Task;
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
@@ -225,7 +226,7 @@ impl Journal {
                 Fact::Begin { place, .. } => drop(acting.insert(place)),
                 Fact::End { place, task, failure, .. } => {
                     acting.remove(place);
-                    if failure.is_some() && task != "probe" {
+                    if failure.is_some() && task.name() != PROBE {
                         pairing.derail(&place.resource, *at);
                     }
                 }
@@ -253,7 +254,7 @@ impl Journal {
                 ..,
                 Entry { fact: Fact::End { place, task, .. }, .. },
                 Entry { fact: Fact::Rise { place: target, .. }, .. },
-            ] if *place == fall.place && task == "migrate_to" => Some(&target.node),
+            ] if *place == fall.place && *task == Task::MigrateTo => Some(&target.node),
             _ => None,
         }
     }

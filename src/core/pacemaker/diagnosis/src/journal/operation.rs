@@ -7,6 +7,9 @@ use core_messages::controller::TransitionKey;
 use core_secrets::Quoter;
 use core_status::{Task, split_operation_key};
 
+/// The task of a probe in the journal, which has no intervals.
+pub(super) const PROBE: &str = "probe";
+
 /// Age from which a result is old news, such as one from another partition. The clocks of nodes may differ a little.
 const FRESH_MAX: Millis = 3000;
 /// Age from which a result has been held up on its way, for example by a short split.
@@ -113,7 +116,7 @@ impl Operation {
 
     /// Returns the name of its task as users know it.
     pub(super) fn task_name(&self) -> &str {
-        if self.task == Task::Monitor && self.interval == 0 { "probe" } else { self.task.name() }
+        if self.task == Task::Monitor && self.interval == 0 { PROBE } else { self.task.name() }
     }
 
     /// Returns its failure as a cause.

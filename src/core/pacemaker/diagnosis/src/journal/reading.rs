@@ -99,7 +99,7 @@ pub(super) fn changes_more_than_results(patchset: &Document) -> bool {
 pub(super) fn timeout_of(status: &Status, operation: &Operation) -> Option<Millis> {
     let rsc = primitives_named(status, &operation.resource).next()?;
     let settings = status.operations(rsc).settings(operation.task.name(), operation.interval, &operation.task);
-    settings.meta.get("timeout")?.parse::<u32>().ok().map(Millis::from)
+    u32::try_from(settings.timeout().as_millis()).ok().map(Millis::from)
 }
 
 /// Returns whether a resource is a primitive that may only run on one node at a time.

@@ -172,7 +172,10 @@ impl Recorder {
 
     /// Records the end of a fencing.
     pub fn handle_fencing(&mut self, details: &Details, moment: Moment<'_>) {
-        let Some(node) = details.target.clone().filter(|_| details.action.as_deref() != Some("on")) else { return };
+        if details.is_unfencing() {
+            return;
+        }
+        let Some(node) = details.target.clone() else { return };
         let client = manual_client(details.client_name.as_deref());
         let reason = match client {
             // A quick fencing ends before the history has shown its request.
@@ -355,7 +358,7 @@ impl Recorder {
 
     /// Handles the begin or the end of an action. Without `record-pending`, only the end is seen.
     fn handle_action(&mut self, operation: &Operation, moment: Moment<'_>) {
-        let (place, task) = (operation.place(), operation.task.name().to_owned());
+        let (place, task) = (operation.place(), operation.task.clone());
         self.record_replaced(operation, moment);
         // the DC orders other actions only where it knows the instance to be active
         let is_new = operation.code.is_none() && operation.is_fresh(moment.now);
@@ -475,7 +478,7 @@ impl Recorder {
                     operation.took_max.filter(|_| operation.status == ExecStatus::Timeout).unwrap_or(operation.took);
 
                 let failure = Some(operation.describe_result());
-                self.record(Fact::End { place, task: operation.task_name().to_owned(), took, failure }, moment);
+                self.record(Fact::End { place, task: Task::of(operation.task_name()), took, failure }, moment);
                 self.handle_failure(&operation, found.unwrap_or_default(), moment);
             }
         }

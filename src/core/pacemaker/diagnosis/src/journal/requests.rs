@@ -14,7 +14,7 @@ impl Requests {
     /// Takes the fencer's history, and returns the requests that are new in it.
     pub(super) fn update(&mut self, history: &[HistoryEntry]) -> Vec<Sign> {
         let is_pending =
-            |entry: &&HistoryEntry| matches!(entry.state, State::Query | State::Running) && entry.action != "on";
+            |entry: &&HistoryEntry| matches!(entry.state, State::Query | State::Running) && !entry.is_unfencing();
         let describe = |entry: &HistoryEntry| {
             let client = manual_client(entry.client_name.as_deref());
             let requester = name_requester(client.as_deref(), entry.origin.as_deref());

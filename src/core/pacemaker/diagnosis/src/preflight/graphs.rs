@@ -4,7 +4,7 @@ use super::abridge;
 use crate::Call;
 use core_cib_model::status::names;
 use core_scheduler_base::graph::{End, Outcome, Transition};
-use core_status::split_operation_key;
+use core_status::{Task, split_operation_key};
 use core_xml::{Document, Element};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,15 +24,15 @@ impl Key {
         let node = get(names::ON_NODE);
         let key = get(names::OPERATION_KEY);
 
-        let parts = if get("operation") == "stonith" { None } else { split_operation_key(key) };
+        let task = Task::of(get("operation"));
+        let parts = if task == Task::Fence { None } else { split_operation_key(key) };
         let resource = parts.map(|(resource, ..)| resource.to_owned());
-        let text = match (get("operation"), parts) {
-            ("stonith", _) if key.ends_with("-on") => format!("unfence {node}"),
-            ("stonith", _) => format!("fence {node}"),
-            ("do_shutdown", _) => format!("shut down {node}"),
-            (task, Some((resource, named, interval))) if task == named && !node.is_empty() => {
-                Call { resource: resource.to_owned(), task: task.to_owned(), interval, node: node.to_owned() }
-                    .to_string()
+        let text = match (task, parts) {
+            (Task::Fence, _) if key.ends_with("-on") => format!("unfence {node}"),
+            (Task::Fence, _) => format!("fence {node}"),
+            (Task::Shutdown, _) => format!("shut down {node}"),
+            (task, Some((resource, named, interval))) if task.name() == named && !node.is_empty() => {
+                Call { resource: resource.to_owned(), task, interval, node: node.to_owned() }.to_string()
             }
             _ if node.is_empty() => key.to_owned(),
             (task, _) => format!("{task} {key} on {node}"),

@@ -8,6 +8,7 @@ use super::{
     safeguards::describe,
 };
 use crate::{Finding, Severity, forecast::input_like};
+use core_cib_model::options::SAFEGUARDS;
 use core_messages::departure::{Departure, Safeguards};
 use core_scheduler::{Settings, schedule};
 use core_status::{Input, Status, set_cluster_option};
@@ -28,7 +29,7 @@ fn without(input: &Input, safeguards: &str) -> Input {
 
 /// Returns the safeguards without which the plan would not be `ours`.
 fn find_safeguards(input: &Input, ours: &Graph) -> Vec<Departure> {
-    let configured = Status::read(input.clone()).options.text(Safeguards::PROPERTY).unwrap_or_default().to_owned();
+    let configured = Status::read(input.clone()).options.all.configured(SAFEGUARDS).unwrap_or_default().to_owned();
     let matters = |safeguard: &Departure| plan(without(input, &format!("{configured},{}", safeguard.name()))) != *ours;
     Departure::ALL.iter().copied().filter(matters).collect()
 }

@@ -1,7 +1,7 @@
 //! Selects the safeguards that can apply to a configuration.
 
 use crate::{Finding, Severity};
-use core_cib_model::values::{parse_interval, parse_millis};
+use core_cib_model::{meta::FAILURE_TIMEOUT, options::WATCHDOG_TIMEOUT, values::WatchdogTimeout};
 use core_messages::departure::Departure;
 use core_status::{RscFlags, Status};
 use core_types::Change;
@@ -25,16 +25,12 @@ impl Need {
         match self {
             Need::Resources => resources.next().is_some(),
             Need::Flag(flag) => resources.any(|rsc| status[rsc].is(flag)),
-            Need::FailureTimeout => {
-                resources.any(|rsc| status.resources.meta(rsc, "failure-timeout").and_then(parse_interval) > Some(0))
-            }
+            Need::FailureTimeout => resources.any(|rsc| status.resources.meta(rsc, FAILURE_TIMEOUT).is_some()),
             Need::Guests => status.nodes.ids().any(|node| status.is_guest(node)),
             Need::RemoteNodes => status.nodes.ids().any(|node| status.is_remote(node)),
             Need::Release(change) => status.has(change),
             Need::Fencing => status.options.fencing_enabled,
-            Need::Watchdog => {
-                status.options.text("stonith-watchdog-timeout").is_some_and(|text| parse_millis(text) != Some(0))
-            }
+            Need::Watchdog => status.options.all.get(WATCHDOG_TIMEOUT) != WatchdogTimeout::Off,
         }
     }
 }

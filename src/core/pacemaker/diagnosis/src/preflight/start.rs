@@ -9,7 +9,7 @@ use crate::{
 };
 use core_agents::{Class, SECRET};
 use core_cib::Cib;
-use core_cib_model::{rules::limits, values::parse_interval};
+use core_cib_model::{options::Setting, rules::limits};
 use core_fencer::{Coverage, WATCHDOG_DEVICE, changed_parameters};
 use core_messages::departure::Safeguards;
 use core_scheduler::{Settings, schedule};
@@ -137,18 +137,16 @@ pub fn judge_configuration(status: &Status, surroundings: &Surroundings) -> Vec<
 
 fn judge_options(status: &Status, findings: &mut Vec<Finding>) {
     let options = &status.options;
-    for (name, timeout) in core_controller::timeouts(&status.input) {
-        if options.text(name).and_then(parse_interval) == Some(0) && !timeout.is_zero() {
-            let text = format!("{name}=0 never expires with upstream, but means {} s with Systole", timeout.as_secs());
-            findings.push(Finding::new(Warning, "cluster-option", name, text).advise("Set the timeout that you want"));
-        }
+    for (name, timeout) in core_controller::replaced_timeouts(&options.all) {
+        let text = format!("{name}=0 never expires with upstream, but means {} s with Systole", timeout.as_secs());
+        findings.push(Finding::new(Warning, "cluster-option", name, text).advise("Set the timeout that you want"));
     }
 
     for name in options.safeguards.unknown_names() {
         let text = format!("{} names {name}, which is no safeguard", Safeguards::PROPERTY);
         findings.push(Finding::new(Warning, "cluster-option", Safeguards::PROPERTY, text).advise("Correct the name"));
     }
-    for (name, _) in &options.invalid {
+    for Setting { name, .. } in options.invalid() {
         let text = format!("The value of {name} is invalid, so its default applies, as with upstream");
         findings.push(Finding::new(Severity::Ok, "cluster-option", name, text));
     }

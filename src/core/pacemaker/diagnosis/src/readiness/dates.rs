@@ -46,7 +46,8 @@ impl LastRun {
         if entries.iter().rfind(is_failure).is_some_and(|failure| success.is_none_or(|own| own.call <= failure.call)) {
             return LastRun::Failed;
         }
-        let may_have_failed = status[rsc].failure_timeout > 0 || entries.iter().any(HistoryEntry::is_last_failure);
+        let may_have_failed =
+            status[rsc].failure_timeout.is_some() || entries.iter().any(HistoryEntry::is_last_failure);
 
         match entries.iter().rfind(|entry| entry.interval == 0).filter(|entry| works(entry)) {
             Some(last) if last.task != Task::Stop && status[node].online => LastRun::Active(last.clone()),

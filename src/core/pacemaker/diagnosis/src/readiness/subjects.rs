@@ -92,7 +92,7 @@ pub(crate) fn targets_of(status: &Status, query: &DeviceQuery) -> Vec<NodeIndex>
 pub(crate) fn last_fencing<'a>(history: &'a [HistoryEntry], target: &str) -> Option<&'a HistoryEntry> {
     let is_attempt = |entry: &&HistoryEntry| {
         matches!(entry.state, State::Done | State::Failed)
-            && entry.action != "on"
+            && !entry.is_unfencing()
             && entry.delegate.as_deref() != Some(MANUAL)
     };
     history.iter().filter(is_attempt).filter(|entry| entry.target == *target).max_by_key(|entry| entry.ended)
@@ -143,7 +143,7 @@ pub(crate) fn candidates(status: &Status) -> Vec<(RscId, Vec<NodeIndex>)> {
     let colocations = Graph::of_needs(read_ties(status, false));
     let with_nodes = |rsc: RscId| {
         let partners = colocations.reach(outermost(status, rsc));
-        let needs_cluster_node = status[rsc].is_connection || status.resources.meta(rsc, "remote-node").is_some();
+        let needs_cluster_node = status[rsc].is_connection || status.resources.meta_text(rsc, "remote-node").is_some();
         let is_possible = |node: &NodeIndex| {
             let is_wrong_kind =
                 status.is_bundle_node(*node) || (needs_cluster_node && status.is_guest_or_remote(*node));

@@ -10,6 +10,7 @@ use crate::{
     preview::edits,
     with_configuration,
 };
+use core_cib_model::values::to_millis;
 use core_messages::attributes::{FAIL_COUNT, SHUTDOWN_ATTRIBUTE};
 use core_scheduler::{Ground, NodeState, Plan, Story};
 use core_secrets::shown;
@@ -46,7 +47,7 @@ impl Outcome {
             let is_interrupted = plan.happening(rsc).interrupted_on().is_some();
             outcome.interrupted.extend(status[rsc].running_on.iter().map(|node| (place(*node), is_interrupted)));
 
-            let timeout = status[rsc].failure_timeout.saturating_mul(1000);
+            let timeout = i64::from(status[rsc].failure_timeout.map_or(0, to_millis));
             for node in status.nodes.ids().filter(|node| timeout > 0 && status[*node].has_fail_counts()) {
                 let last = status.recorded_failures(node, rsc).last;
                 if last > 0 {

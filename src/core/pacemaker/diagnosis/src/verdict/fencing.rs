@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 const RUN_DISTANCE_MAX: u64 = 60_000;
 
 fn is_unfencing(entry: &HistoryEntry) -> bool {
-    entry.action == "on"
+    entry.is_unfencing()
 }
 
 fn is_planned(plan: &Plan, node: NodeIndex, is_unfencing: bool) -> bool {

@@ -14,7 +14,7 @@ use crate::{
     },
 };
 use core_agents::{AgentDescription, targets_in};
-use core_cib_model::values::parse_millis;
+use core_cib_model::{options::FENCING_TIMEOUT, values::FenceAction};
 use core_fencer::{Agent, Coverage, DeviceQuery};
 use core_status::{NodeIndex, RscId};
 use std::cell::OnceCell;
@@ -64,11 +64,11 @@ struct Device<'a> {
 }
 
 impl Device<'_> {
-    fn has_action(&self, name: &str) -> bool {
-        self.description.actions.iter().any(|action| action.name == name)
+    fn has_action(&self, wanted: &FenceAction) -> bool {
+        self.description.actions.iter().any(|action| action.name == wanted.name())
     }
 
-    fn run(&self, agent: &Agent, action: &str) -> Result<Reply, Tested> {
+    fn run(&self, agent: &Agent, action: &FenceAction) -> Result<Reply, Tested> {
         let Site { status, host, .. } = self.site;
         // Some devices allow only one session, and real fencing needs it.
         if host.is_fencing() {
@@ -78,21 +78,20 @@ impl Device<'_> {
         let input = agent.input(|name| host.secret(&agent.device, name)).map_err(|_| Tested::broken(NO_SECRET))?;
         // A query that needs longer than fencing may take shows that fencing would time out.
         // A longer timeout for the query itself applies, too.
-        let own = |action| self.query.timeout(action).map(|seconds| i64::from(seconds) * 1000);
-        let fencing =
-            own(&status.options.fence_action).or_else(|| status.options.text("stonith-timeout").and_then(parse_millis));
-        let timeout = agent_timeout(fencing.max(own(action)));
+        let options = &status.options;
+        let fencing = self.query.timeout(&options.fence_action).unwrap_or(options.all.get(FENCING_TIMEOUT));
+        let timeout = agent_timeout(fencing.max(self.query.timeout(action).unwrap_or_default()));
         let query = Query { program: agent.path.clone(), input, timeout, is_fence_agent: true, ..Query::default() };
         host.run(&query).map_err(|cause| without_reply(cause, &query))
     }
 
     /// Runs an action, and repeats it after a failure as often and as soon as the fencer does.
-    fn ask(&self, action: &str, target: Option<NodeIndex>) -> Result<Reply, Tested> {
+    fn ask(&self, action: &FenceAction, target: Option<NodeIndex>) -> Result<Reply, Tested> {
         let target = target.map(|node| &self.site.status[node]);
         let agent =
             self.query.run(action, target.map(|node| node.name.as_str()), target.and_then(|node| node.id.parse().ok()));
         let Some(agent) =
-            agent.filter(|agent| agent.action() == action || (target.is_none() && agent.action() != "metadata"))
+            agent.filter(|agent| agent.action() == action.name() || (target.is_none() && agent.action() != "metadata"))
         else {
             return Err(Tested::untested(format!(
                 "it was not queried, because its parameters change the action {action}"
@@ -120,24 +119,25 @@ impl Device<'_> {
 
     /// Tests that the agent is installed and reaches the device.
     fn test_access(&mut self) -> Result<(), Tested> {
-        let metadata = self.run(&self.query.metadata(), "metadata")?.stdout;
+        let metadata = self.run(&self.query.metadata(), &FenceAction::of("metadata"))?.stdout;
         self.query.store_metadata(&metadata);
         self.description = AgentDescription::parse(&metadata).unwrap_or_default();
 
         let action = self.query.action(&self.site.status.options.fence_action);
-        let is_usual = ["off", "reboot", "poweroff"].contains(&action);
-        if !is_usual && !self.description.actions.is_empty() && !self.has_action(action) {
+        if !action.is_fencing() && !self.description.actions.is_empty() && !self.has_action(&action) {
             return Err(Tested::broken("its agent lacks the action in pcmk_reboot_action or pcmk_off_action"));
         }
 
-        let reply = self.ask("monitor", None)?;
+        let reply = self.ask(&FenceAction::Monitor, None)?;
         if reply.code == 0 { Ok(()) } else { Err(self.failure("the device's monitor fails", &reply)) }
     }
 
     /// Returns whether the device lists a node or its port. `None` if it gives no list.
     fn is_listed(&self, target: &str) -> Option<bool> {
         let list = self.list.get_or_init(|| {
-            let reply = (self.has_action("list") || self.query.is_plugin()).then(|| self.ask("list", None))?.ok()?;
+            let reply = (self.has_action(&FenceAction::List) || self.query.is_plugin())
+                .then(|| self.ask(&FenceAction::List, None))?
+                .ok()?;
             (reply.code == 0).then_some(reply.stdout)
         });
         let port = self.query.port(target).unwrap_or(target);
@@ -151,14 +151,14 @@ impl Device<'_> {
         if self.query.needs_list(name) && self.is_listed(name) == Some(false) {
             return Err(Tested::broken(format!("the device does not list {name}")));
         }
-        if !self.has_action("status") || self.query.is_plugin() {
+        if !self.has_action(&FenceAction::Status) || self.query.is_plugin() {
             return match self.is_listed(name) {
                 Some(true) => Ok(()),
                 _ => Err(Tested::untested("its agent cannot report the status of a node")),
             };
         }
 
-        let reply = self.ask("status", Some(target))?;
+        let reply = self.ask(&FenceAction::Status, Some(target))?;
         match reply.code {
             0 => Ok(()),
             IS_OFF if node.online && !node.is_unclean() => {

@@ -9,6 +9,7 @@ use crate::{
         subjects::{KEY_LENGTH, checksum, configured, devices, key_of, last_fencing},
     },
 };
+use core_cib_model::options::{FENCING_ACTION, FENCING_TIMEOUT, WATCHDOG_TIMEOUT};
 use core_fencer::Coverage;
 use core_messages::fencer::State;
 use core_status::{NodeIndex, Role, RscId, Status, Task};
@@ -156,9 +157,11 @@ fn former_run_setup(Site { status, node, .. }: Site<'_>, rsc: RscId, role: Role)
 fn former_fencing_setup(status: &Status, coverage: &Coverage, target: NodeIndex) -> String {
     let name = &status[target].name;
     let mut parts = vec![name.clone()];
-    for option in ["stonith-action", "stonith-timeout", "stonith-watchdog-timeout"] {
-        parts.push(status.options.text(option).unwrap_or_default().to_owned());
-    }
+    let options = &status.options.all;
+    let watchdog_timeout = options.configured(WATCHDOG_TIMEOUT).unwrap_or_default();
+    parts.extend(
+        [options.spelling(FENCING_ACTION), options.spelling(FENCING_TIMEOUT), watchdog_timeout].map(str::to_owned),
+    );
     for (id, rsc) in devices(status) {
         if coverage.definition(id).is_some_and(|query| query.serves(name) != Some(false)) {
             parts.push(key_of(status, rsc, target, None));

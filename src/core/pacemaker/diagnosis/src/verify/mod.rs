@@ -159,10 +159,9 @@ fn tool(program: &str, arguments: &[&str]) -> Query {
     Query { program: program.to_owned(), arguments, timeout: TOOL_TIMEOUT, ..Query::default() }
 }
 
-/// Returns the timeout of an agent for a configured one in milliseconds.
-fn agent_timeout(millis: Option<i64>) -> Duration {
-    let positive = millis.filter(|millis| *millis > 0);
-    positive.map_or(TOOL_TIMEOUT, |millis| Duration::from_millis(millis.unsigned_abs()).min(AGENT_TIMEOUT_MAX))
+/// Returns the timeout of an agent for a configured one.
+fn agent_timeout(configured: Duration) -> Duration {
+    if configured.is_zero() { TOOL_TIMEOUT } else { configured.min(AGENT_TIMEOUT_MAX) }
 }
 
 fn warning(subject: &str, text: impl Into<String>, advice: impl Into<String>) -> Warning {

@@ -3,6 +3,7 @@ use core_agents::AgentDescription;
 use core_diagnosis::{Accepted, Check, Corosync, DlmProtocol, Sbd, Severity, Surroundings, Votes};
 use core_scheduler::Events;
 use core_xml::Document;
+use std::time::Duration;
 
 fn check_with(setup: &Setup, surroundings: &Surroundings) -> Check {
     check_cib(&setup.cib(), surroundings)
@@ -29,7 +30,7 @@ pub(crate) fn found(check: &Check, kind: &str) -> Vec<String> {
 fn corosync(nodes: u32, needed: u32) -> Corosync {
     let members = (1..=nodes).map(|id| (id.to_string(), 1)).collect();
     let votes = Votes { members, total: nodes, expected: nodes, needed, ..Votes::default() };
-    Corosync { votes, links: 2, detection: 6600, device_sync: None }
+    Corosync { votes, links: 2, detection: Duration::from_millis(6600), device_sync: None }
 }
 
 fn with(corosync: Corosync) -> Surroundings {
@@ -191,7 +192,8 @@ fn two_nodes_need_different_delays() {
 
 #[test]
 fn timeouts_must_fit_together() {
-    let advice = |options, sbd, device_sync| {
+    let advice = |options, sbd, device_sync: Option<u64>| {
+        let device_sync = device_sync.map(Duration::from_millis);
         let surroundings = Surroundings { sbd: Some(sbd), ..with(Corosync { device_sync, ..corosync(3, 2) }) };
         let findings = check_with(&Setup { options, ..Setup::shop() }, &surroundings).findings();
         let timeouts = findings.into_iter().filter(|finding| finding.kind == "timeouts");
@@ -234,7 +236,8 @@ fn well_known_mistakes_are_found() {
 
 #[test]
 fn the_long_token_of_a_cloud_is_only_a_remark() {
-    let check = check_with(&Setup::shop(), &with(Corosync { detection: 49_500, ..corosync(3, 2) }));
+    let check =
+        check_with(&Setup::shop(), &with(Corosync { detection: Duration::from_millis(49_500), ..corosync(3, 2) }));
     assert!(found(&check, "timeouts")[0].starts_with("Corosync stops for 50 s"));
     assert_eq!(check.severity(), Severity::Ok);
 }
@@ -490,8 +493,10 @@ fn a_time_that_cannot_be_read_is_a_finding_and_no_zero() {
     let setup = Setup { devices, options: vec![("stonith-watchdog-timeout", "30s")], ..Setup::shop() };
     let sbd = Some(Sbd { watchdog_timeout: Some("15 # note".to_owned()), devices: Vec::new() });
 
-    let check =
-        check_with(&setup, &Surroundings { sbd, ..with(Corosync { device_sync: Some(9000), ..corosync(3, 2) }) });
+    let check = check_with(
+        &setup,
+        &Surroundings { sbd, ..with(Corosync { device_sync: Some(Duration::from_secs(9)), ..corosync(3, 2) }) },
+    );
 
     assert_eq!(found(&check, "invalid-option").len(), 2);
     assert_eq!(found(&check, "timeouts"), [""; 0]);

@@ -329,7 +329,7 @@ fn reasons_to_fence_that_arise_in_planning_are_known() {
 /// Returns the failure of a monitor on n3, and the fall that goes with it.
 fn failed(resource: &str, at: Millis) -> [Entry; 2] {
     let place = Place { resource: resource.to_owned(), node: "n3".to_owned() };
-    let end = Fact::End { place, task: "monitor".to_owned(), took: 0, failure: Some("gone".to_owned()) };
+    let end = Fact::End { place, task: core_status::Task::Monitor, took: 0, failure: Some("gone".to_owned()) };
     [Entry { at, fact: end }, followed(resource, resource, at)]
 }
 

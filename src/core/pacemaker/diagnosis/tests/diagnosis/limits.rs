@@ -5,6 +5,7 @@ use core_diagnosis::{
     Preview,
     journal::{Entry, Fact, Journal, Moment, Recorder},
 };
+use core_status::Task;
 
 #[test]
 fn a_preview_with_201_edits_has_reasons_but_no_causes() {
@@ -73,5 +74,5 @@ fn the_11th_transition_is_not_simulated() {
     // Only a running resource can displace an old one from n1. So the new ones pass through n2, one in each transition.
     add_eleven(&mut setup, "new", ["200", "100"]);
     let preview = Preview::of(input(&full), &enlarge_n1(setup.cib()), &mut |_, _| ());
-    assert_eq!(preview.calls.iter().filter(|call| call.task == "start" && call.node == "n2").count(), 10);
+    assert_eq!(preview.calls.iter().filter(|call| call.task == Task::Start && call.node == "n2").count(), 10);
 }

@@ -9,6 +9,7 @@ mod journal;
 mod limits;
 mod masking;
 mod mistakes;
+mod options;
 mod preflight;
 mod preview;
 mod variables;

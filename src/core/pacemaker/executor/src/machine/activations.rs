@@ -5,6 +5,7 @@
 
 use super::{Executor, Resource, operation::Operation, requests::RESOURCES_MAX};
 use core_agents::ocf;
+use core_cib_model::values::Task;
 use core_messages::executor::Activation;
 use core_xml::Document;
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,20 +26,22 @@ impl Activations {
 
         // A probe with other parameters follows a refresh, by which the administrator accepts them.
         let (action, has_parameters) = match (operation.requested_action(), operation.code) {
-            (action @ ("start" | "migrate_from"), _) => (Some(action), true),
-            ("promote", _) => (Some("promote"), known.is_none()),
-            ("reload" | "reload-agent", ocf::OK) => (None, true),
-            (_, ocf::OK | ocf::DEGRADED) if is_probe => (known.is_none().then_some("start"), true),
-            (_, ocf::PROMOTED | ocf::DEGRADED_PROMOTED) if is_probe => (known.is_none().then_some("promote"), true),
+            (action @ (Task::Start | Task::MigrateFrom), _) => (Some(action), true),
+            (Task::Promote, _) => (Some(&Task::Promote), known.is_none()),
+            (Task::Reload | Task::ReloadAgent, ocf::OK) => (None, true),
+            (_, ocf::OK | ocf::DEGRADED) if is_probe => (known.is_none().then_some(&Task::Start), true),
+            (_, ocf::PROMOTED | ocf::DEGRADED_PROMOTED) if is_probe => {
+                (known.is_none().then_some(&Task::Promote), true)
+            }
             (_, ocf::NOT_RUNNING) if is_probe => return self.forget(&operation.resource),
-            ("stop", ocf::OK) => return self.forget(&operation.resource),
+            (Task::Stop, ocf::OK) => return self.forget(&operation.resource),
             _ => return,
         };
 
         let mut activation = known.cloned().unwrap_or_default();
         match (action, &operation.user_data) {
             (Some(action), Some(user_data)) => {
-                action.clone_into(&mut activation.action);
+                action.name().clone_into(&mut activation.action);
                 activation.user_data.clone_from(user_data);
             }
             (None, _) if known.is_some() => {}

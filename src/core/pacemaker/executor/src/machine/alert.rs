@@ -3,11 +3,12 @@
 
 use super::{
     Action, Executor, Now, OperationId,
+    operation::finite,
     requests::{INVALID, NO_ROOM},
 };
 use core_agents::{ExecStatus, Invocation, ProcessExit};
-use core_cib_model::values::format_millis;
-use core_messages::executor::Request;
+use core_cib_model::values::{format_millis, to_millis};
+use core_messages::executor::{Request, decode_timer};
 use core_types::{Change, Level};
 use std::time::Duration;
 
@@ -22,8 +23,7 @@ const GRACE: Duration = Duration::from_secs(5);
 #[derive(Clone, Debug)]
 pub(super) struct Alert {
     client: String,
-    /// Timeout in milliseconds; 0 for none.
-    timeout: i32,
+    timeout: Option<Duration>,
     pid: u32,
     timed_out: bool,
     timer: Option<Duration>,
@@ -50,7 +50,7 @@ impl Executor {
         let names = if self.release.has(Change::NoOldAlertVariables) { &SEQUENCE[..1] } else { &SEQUENCE };
         let environment = parameters.chain(names.iter().map(|name| ((*name).to_owned(), number.clone()))).collect();
         let id = self.new_id();
-        let (client, timeout) = (client.to_owned(), alert.timeout);
+        let (client, timeout) = (client.to_owned(), decode_timer(alert.timeout));
         self.alerts.insert(id, Alert { client, timeout, pid: 0, timed_out: false, timer: None });
         let invocation =
             Invocation { path: alert.path.to_owned(), arguments: Vec::new(), environment, privileged: false };
@@ -61,16 +61,16 @@ impl Executor {
     /// Returns how long the shutdown may have to wait for alert agents; `None` if none is running.
     #[must_use]
     pub fn alerts_to_await(&self) -> Option<Duration> {
-        let longest = self.alerts.values().map(|alert| alert.timeout.max(0)).max()?;
-        Some(Duration::from_millis(longest.unsigned_abs().into()) + GRACE)
+        let longest = self.alerts.values().map(|alert| finite(alert.timeout)).max()?;
+        Some(longest + GRACE)
     }
 
     /// Records an alert agent's process id and starts the timer for its timeout, if it has one.
     pub(super) fn alert_started(&mut self, id: OperationId, pid: u32, now: Now) {
         let Some(alert) = self.alerts.get_mut(&id) else { return };
         alert.pid = pid;
-        if alert.timeout != 0 {
-            let due = now.monotonic + super::operation::unsigned_millis(alert.timeout);
+        if let Some(timeout) = alert.timeout {
+            let due = now.monotonic + timeout;
             alert.timer = Some(due);
             self.timers.insert((due, id));
         }
@@ -113,7 +113,7 @@ impl Executor {
                 (Level::Notice, text)
             }
             (None, _) if timed_out => {
-                let timeout = format_millis(u64::from(timeout.cast_unsigned()));
+                let timeout = format_millis(timeout.map_or(0, to_millis).into());
                 let reason = format!("Alert agent did not complete within {timeout}");
                 (
                     Level::Notice,

@@ -10,6 +10,7 @@ use super::operation::{ExtraRun, Operation, State};
 use super::{Action, Executor, Now, OperationId};
 use crate::Relay;
 use core_agents::{ExecStatus, MonitorOnExit, Outcome, ocf};
+use core_cib_model::values::Task;
 use core_types::Level;
 use std::time::Duration;
 
@@ -23,7 +24,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 const QUEUE_TIME_MIN: Duration = Duration::from_millis(1);
 
 /// The actions that leave a service's processes alone.
-const HARMLESS: [&str; 3] = ["monitor", "notify", "meta-data"];
+const HARMLESS: [Task; 3] = [Task::Monitor, Task::Notify, Task::MetaData];
 
 /// What to watch.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,7 +58,7 @@ impl Operation {
     }
 
     fn is_harmless(&self) -> bool {
-        self.is_recurring() || HARMLESS.iter().any(|action| self.requested_action().eq_ignore_ascii_case(action))
+        self.is_recurring() || HARMLESS.contains(&self.requested_action().ignoring_case())
     }
 }
 
@@ -112,7 +113,7 @@ impl Executor {
 
     /// Returns whether the service may be watched after this result. It is gone after a migration, although its monitor may stay.
     pub(super) fn leaves_service_running(operation: &Operation, outcome: &Outcome) -> bool {
-        let is_migration = operation.requested_action().eq_ignore_ascii_case("migrate_to");
+        let is_migration = operation.requested_action().ignoring_case() == Task::MigrateTo;
         outcome.status == ExecStatus::Cancelled || (shows_service(operation.code) && !is_migration)
     }
 

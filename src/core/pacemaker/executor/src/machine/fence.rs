@@ -1,8 +1,9 @@
 //! Runs operations on fence devices by requests to the fencer (`execute_stonith_action()`).
 
-use super::operation::{Operation, State, unsigned_millis};
+use super::operation::{Operation, State, finite};
 use super::{Action, Executor, Now, OperationId};
 use core_agents::{Class, ExecStatus, FENCER_LOST, Outcome, ocf};
+use core_cib_model::values::{FenceAction, Task};
 use core_messages::fencer::{self, Call, Options, Request, code, provider_namespace};
 use core_types::Level;
 use std::time::Duration;
@@ -51,24 +52,24 @@ impl Device {
     }
 }
 
-/// Returns the request that makes the fencer run a device's monitor action. `timeout` is in milliseconds.
-fn monitor_request(device: String, timeout: i32) -> Call {
-    let request = Request::Execute { device, action: "monitor".to_owned(), target: None };
-    Call { request, options: Options::empty(), timeout: timeout / 1000 }
+/// Returns the request that makes the fencer run a device's monitor action.
+fn monitor_request(operation: &Operation) -> Call {
+    let request = Request::execute(&operation.resource, &FenceAction::Monitor);
+    Call::new(request, Options::empty(), finite(operation.timeout))
 }
 
 /// Converts the fencer's result of an action to an OCF exit code and a status. A stop without a connection to the
 /// fencer counts as a success.
-fn to_resource_outcome(action: &str, cancelled: bool, answer: Outcome) -> Outcome {
+fn to_resource_outcome(action: &Task, cancelled: bool, answer: Outcome) -> Outcome {
     let code = if answer.code == code::OK { ocf::OK } else { ocf::UNKNOWN_ERROR };
     let (code, status) = match answer.status {
         _ if cancelled => (code, ExecStatus::Cancelled),
         // a fencer that has ended has no devices; a failed stop would get the node fenced
-        ExecStatus::NotConnected if action == "stop" => (ocf::OK, ExecStatus::Done),
+        ExecStatus::NotConnected if *action == Task::Stop => (ocf::OK, ExecStatus::Done),
         ExecStatus::NotConnected | ExecStatus::Invalid => (code, ExecStatus::Error),
         ExecStatus::NoFenceDevice => match action {
-            "monitor" => (ocf::NOT_RUNNING, ExecStatus::Error),
-            "stop" => (ocf::OK, ExecStatus::Error),
+            Task::Monitor => (ocf::NOT_RUNNING, ExecStatus::Error),
+            Task::Stop => (ocf::OK, ExecStatus::Error),
             _ => (ocf::NOT_INSTALLED, ExecStatus::Error),
         },
         ExecStatus::NotSupported => (ocf::UNIMPLEMENTED, ExecStatus::NotSupported),
@@ -87,20 +88,20 @@ impl Executor {
         let Some(resource) = self.resources.get_mut(&operation.resource) else { return };
         operation.class = Class::Stonith;
         let device = operation.resource.clone();
-        let request = match operation.action.to_ascii_lowercase().as_str() {
-            "monitor" if operation.interval == 0 => {
+        let request = match operation.action.ignoring_case() {
+            Task::Monitor if operation.interval == 0 => {
                 let probe_result = resource.device.probe();
                 return self.complete_device_operation(id, probe_result, now);
             }
-            "start" => Call::synchronous(Request::AddDevice(fencer::Device {
+            Task::Start => Call::synchronous(Request::AddDevice(fencer::Device {
                 id: device,
                 agent: resource.kind.clone().unwrap_or_default(),
                 namespace: resource.provider.as_deref().and_then(provider_namespace).map(str::to_owned),
                 provides: None,
                 parameters: operation.parameters.clone(),
             })),
-            "stop" => Call::synchronous(Request::RemoveDevice(device)),
-            "monitor" => monitor_request(device, operation.timeout),
+            Task::Stop => Call::synchronous(Request::RemoveDevice(device)),
+            Task::Monitor => monitor_request(operation),
             _ => {
                 let answer = failed(ExecStatus::Error, "Invalid fence device action (bug?)");
                 return self.complete_device_operation(id, answer, now);
@@ -122,7 +123,7 @@ impl Executor {
     /// The fencer runs a monitor only after the device's fencings, however long they take. A stop needs no agent, and if the DC
     /// gave up on it, this node would be fenced.
     pub(super) fn limit_wait_of_device_stop(&mut self, id: OperationId) {
-        let is_stop = |operation: &&Operation| operation.action.eq_ignore_ascii_case("stop");
+        let is_stop = |operation: &&Operation| operation.action.ignoring_case() == Task::Stop;
         let Some(active) = self.operations.get(&id) else { return };
         let Some(resource) = self.resources.get(&active.resource) else { return };
         if !matches!(active.state, State::Fencing { .. }) || is_stop(&active) {
@@ -130,7 +131,7 @@ impl Executor {
         }
 
         let stops = resource.pending.iter().filter_map(|id| self.operations.get(id)).filter(is_stop);
-        let deadlines = stops.filter_map(|stop| Some(stop.queued? + unsigned_millis(stop.timeout)));
+        let deadlines = stops.filter_map(|stop| Some(stop.queued? + stop.timeout.unwrap_or_default()));
         self.set_timer(id, deadlines.min());
     }
 
@@ -147,7 +148,7 @@ impl Executor {
             // a registered device counts as started only after a successful monitor
             State::Fencing { registering: true } if answer.is_success() => {
                 operation.state = State::Fencing { registering: false };
-                let request = monitor_request(operation.resource.clone(), operation.timeout);
+                let request = monitor_request(operation);
                 self.actions.push(Action::Fence(id, request));
             }
             State::Fencing { .. } => self.complete_device_operation(id, answer, now),
@@ -188,10 +189,10 @@ impl Executor {
         let name = operation.resource.clone();
         let resource = self.resources.get_mut(&name);
         if let Some(resource) = resource {
-            match operation.action.to_ascii_lowercase().as_str() {
+            match operation.action.ignoring_case() {
                 _ if !outcome.is_success() => {}
-                "start" => resource.device = Device::Started,
-                "stop" => resource.device = Device::Stopped,
+                Task::Start => resource.device = Device::Started,
+                Task::Stop => resource.device = Device::Stopped,
                 _ => {}
             }
             if recurs && !resource.recurring.contains(&id) {

@@ -6,11 +6,11 @@
 //!
 //! Operations also outlive the controller that has requested them. Its successor asks for them, and for inherited work.
 
-use super::operation::unsigned_millis;
-use super::{Action, Executor, Now, OperationId, notify::millis};
+use super::{Action, Executor, Now, OperationId};
 use core_agents::{ExecStatus, ocf};
+use core_cib_model::values::Task;
 use core_ipc::ClientId;
-use core_messages::executor::{self as messages, Registration, ResultNotice};
+use core_messages::executor::{self as messages, Registration, ResultNotice, encode_time, encode_timer};
 use core_types::Level;
 use std::{collections::BTreeMap, time::Duration};
 
@@ -65,15 +65,12 @@ impl Executor {
         let Some(operation) = self.operations.get(&id) else { return self.inherited.get(&id).cloned() };
         let is_change = !operation.is_recurring() && !operation.is_probe();
         let worker = match operation.unit.clone().filter(|_| operation.unit_action.is_some()) {
-            Some(unit) if is_change => Worker::Job { unit, timeout: unsigned_millis(operation.timeout) },
+            Some(unit) if is_change => Worker::Job { unit, timeout: operation.timeout.unwrap_or_default() },
             // a probe has taken over an inherited job
             Some(unit) if operation.job.is_some() => Worker::Job { unit, timeout: Duration::ZERO },
             Some(_) => return None,
             None if operation.invocation.is_none() || !is_change => return None,
-            None => Worker::Agent {
-                timeout: (operation.timeout != 0).then(|| unsigned_millis(operation.timeout)),
-                kills_group: operation.kills_group(),
-            },
+            None => Worker::Agent { timeout: operation.timeout, kills_group: operation.kills_group() },
         };
         Some(Work { resource: operation.resource.clone(), worker })
     }
@@ -137,21 +134,21 @@ impl Executor {
                 (Worker::Job { .. }, None) => continue,
             };
             let fields =
-                ResultNotice { timeout: millis(end.saturating_sub(now.monotonic)), ..describe_agent(resource) };
+                ResultNotice { timeout: encode_time(end.saturating_sub(now.monotonic)), ..describe_agent(resource) };
             let agent = Registration { id: Some(resource), ..Registration::default() };
             notices.push(messages::under_way(&fields, &BTreeMap::new(), &agent));
         }
-        for operation in self.operations.values().filter(|operation| operation.requested_action() != "monitor") {
+        for operation in self.operations.values().filter(|operation| *operation.requested_action() != Task::Monitor) {
             let Some(resource) = self.resources.get(&operation.resource).filter(|_| !operation.is_recurring()) else {
                 continue;
             };
             let first = operation.first_attempt.as_ref();
             let (timeout, run) = first.map_or((operation.timeout, operation.run), |first| (first.timeout, first.run));
             let fields = ResultNotice {
-                timeout,
-                execution: run.map_or(0, |run| millis(now.monotonic.saturating_sub(run))),
+                timeout: encode_timer(timeout),
+                execution: run.map_or(0, |run| encode_time(now.monotonic.saturating_sub(run))),
                 call: operation.call,
-                action: Some(operation.requested_action()),
+                action: Some(operation.requested_action().name()),
                 user_data: operation.user_data.as_deref(),
                 ..describe_agent(&operation.resource)
             };

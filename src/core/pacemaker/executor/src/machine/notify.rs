@@ -6,16 +6,10 @@ use super::{Action, Executor, Now, OperationId};
 use core_agents::{ExecStatus, Outcome};
 use core_cib_model::values::format_millis;
 use core_ipc::ClientId;
-use core_messages::executor::{self as messages, ResultNotice, options};
+use core_messages::executor::{self as messages, ResultNotice, encode_time, encode_timer, options};
 use core_types::Level;
 use core_xml::Document;
 use std::rc::Rc;
-use std::time::Duration;
-
-/// Converts a time to milliseconds, at most the maximum of a C int.
-pub(super) fn millis(time: Duration) -> i32 {
-    i32::try_from(time.as_millis()).unwrap_or(i32::MAX)
-}
 
 impl Executor {
     /// Notifies all clients that have sent a request.
@@ -56,8 +50,8 @@ impl Executor {
             Some(extra) => (Some(extra.exit), Some(extra.begin)),
             None => (operation.queued, operation.run),
         };
-        let execution = run.map_or(0, |run| millis(now.monotonic.saturating_sub(run)));
-        let queue = run.zip(queued).map_or(0, |(run, queued)| millis(run.saturating_sub(queued)));
+        let execution = run.map_or(0, |run| encode_time(now.monotonic.saturating_sub(run)));
+        let queue = run.zip(queued).map_or(0, |(run, queued)| encode_time(run.saturating_sub(queued)));
         let mut line = format!("{} {} (call {}", operation.resource, operation.action, operation.call);
         if let Some(pid) = operation.pid {
             line += &format!(", PID {pid}");
@@ -82,9 +76,9 @@ impl Executor {
         let stderr = Some(output.stderr.as_str()).filter(|text| is_filled(text));
         let notice = (!is_unchanged).then(|| {
             let fields = ResultNotice {
-                timeout: operation.timeout,
+                timeout: encode_timer(operation.timeout),
                 interval: operation.interval,
-                start_delay: operation.start_delay,
+                start_delay: encode_timer(operation.start_delay),
                 code: operation.code,
                 status: outcome.status as i32,
                 call: operation.call,
@@ -94,7 +88,7 @@ impl Executor {
                 execution,
                 queue,
                 resource: Some(&operation.resource),
-                action: Some(operation.requested_action()),
+                action: Some(operation.requested_action().name()),
                 user_data: operation.user_data.as_deref(),
                 reason: outcome.reason.as_deref(),
                 output: stderr.or(Some(output.stdout.as_str()).filter(|text| is_filled(text))),

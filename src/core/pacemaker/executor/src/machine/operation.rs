@@ -2,8 +2,9 @@
 
 use super::OperationId;
 use core_agents::{Class, ExecStatus, Invocation, UnitAction, UnitCall, ocf};
+use core_cib_model::values::Task;
 use core_ipc::ClientId;
-use core_messages::executor::Request;
+use core_messages::executor::{Request, decode_time, decode_timer, encode_timer};
 use core_xml::Document;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -41,8 +42,8 @@ pub(super) struct LastNotified {
 /// The original values of a start or stop that is not complete yet.
 #[derive(Clone, Debug)]
 pub(super) struct FirstAttempt {
-    pub(super) action: String,
-    pub(super) timeout: i32,
+    pub(super) action: Task,
+    pub(super) timeout: Option<Duration>,
     pub(super) run: Option<Duration>,
     pub(super) queued: Option<Duration>,
 }
@@ -71,14 +72,12 @@ pub(super) struct Operation {
     pub(super) call: i32,
     pub(super) options: i32,
     pub(super) resource: String,
-    pub(super) action: String,
+    pub(super) action: Task,
     pub(super) user_data: Option<String>,
     /// Interval in milliseconds; 0 runs once.
     pub(super) interval: u32,
-    /// Timeout in milliseconds; 0 for none.
-    pub(super) timeout: i32,
-    /// Start delay in milliseconds.
-    pub(super) start_delay: i32,
+    pub(super) timeout: Option<Duration>,
+    pub(super) start_delay: Option<Duration>,
     pub(super) parameters: BTreeMap<String, String>,
     pub(super) state: State,
     pub(super) timer: Option<Duration>,
@@ -124,11 +123,11 @@ impl Operation {
             call,
             options: request.options(),
             resource: resource.to_owned(),
-            action: request.action().unwrap_or_default().to_owned(),
+            action: Task::of(request.action().unwrap_or_default()),
             user_data: request.user_data().map(str::to_owned),
             interval: request.interval(),
-            timeout: request.timeout(),
-            start_delay: request.start_delay(),
+            timeout: decode_timer(request.timeout()),
+            start_delay: decode_timer(request.start_delay()),
             parameters: request.parameters(),
             state: State::Pending,
             timer: None,
@@ -159,18 +158,18 @@ impl Operation {
     }
 
     /// Returns whether the operation has this action, ignoring case, and this interval in milliseconds.
-    pub(super) fn has_action(&self, action: &str, interval: u32) -> bool {
-        self.interval == interval && self.action.eq_ignore_ascii_case(action)
+    pub(super) fn has_action(&self, action: &Task, interval: u32) -> bool {
+        self.interval == interval && self.action.ignoring_case() == action.ignoring_case()
     }
 
     /// Returns whether the action is `monitor`, which includes probes.
     pub(super) fn is_monitor(&self) -> bool {
-        self.action.eq_ignore_ascii_case("monitor")
+        self.action.ignoring_case() == Task::Monitor
     }
 
     /// Returns whether the client requested a probe.
     pub(super) fn is_probe(&self) -> bool {
-        !self.is_recurring() && self.requested_action().eq_ignore_ascii_case("monitor")
+        !self.is_recurring() && self.requested_action().ignoring_case() == Task::Monitor
     }
 
     /// Returns whether its process exists or is being created, or the fencer or systemd is working on it.
@@ -192,19 +191,19 @@ impl Operation {
 
     /// Returns the action that the client requested. It differs from `action` while a unit's start or stop is
     /// monitored.
-    pub(super) fn requested_action(&self) -> &str {
+    pub(super) fn requested_action(&self) -> &Task {
         self.first_attempt.as_ref().map_or(&self.action, |first_attempt| &first_attempt.action)
     }
 
     /// Returns the operation key for log lines: `RESOURCE_ACTION_INTERVAL`.
     pub(super) fn key(&self) -> String {
-        format!("{}_{}_{}", self.resource, self.class.action(&self.action), self.interval)
+        format!("{}_{}_{}", self.resource, self.class.action(self.action.name()), self.interval)
     }
 }
 
-/// Converts milliseconds to a duration as the reference's unsigned timers do: a negative value becomes 24 days or more.
-pub(super) fn unsigned_millis(millis: i32) -> Duration {
-    Duration::from_millis(u64::from(millis.cast_unsigned()))
+/// Returns a timeout for others to wait for. That is 0 if the client has set none, or a negative one, which is as good as none.
+pub(super) fn finite(timeout: Option<Duration>) -> Duration {
+    decode_time(encode_timer(timeout))
 }
 
 impl super::Executor {

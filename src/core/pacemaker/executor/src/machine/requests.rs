@@ -1,11 +1,12 @@
 //! Handles requests from clients (`process_lrmd_message()`).
 
 use super::fence::Device;
-use super::operation::{Operation, State, unsigned_millis};
+use super::operation::{Operation, State};
 use super::{Action, Executor, Now, OperationId, Resource};
 use core_agents::{Agent, Backend};
+use core_cib_model::values::Task;
 use core_ipc::ClientId;
-use core_messages::executor::{self as messages, Operation as Requested, Registration, Request};
+use core_messages::executor::{self as messages, Operation as Requested, Registration, Request, encode_timer};
 use core_types::{Change, Level};
 use core_xml::Document;
 use std::collections::VecDeque;
@@ -283,7 +284,7 @@ impl Executor {
             self.merge_recurring(id, operation, now);
             return call;
         }
-        if operation.action.eq_ignore_ascii_case("stop") {
+        if operation.action.ignoring_case() == Task::Stop {
             self.cancel_all_recurring(name, None, now);
         }
         let id = self.new_id();
@@ -295,8 +296,8 @@ impl Executor {
                 self.limit_wait_of_device_stop(active);
             }
         }
-        if delay != 0 {
-            self.set_timer(id, Some(now.monotonic + unsigned_millis(delay)));
+        if let Some(delay) = delay {
+            self.set_timer(id, Some(now.monotonic + delay));
         }
         self.mark_ready(name);
         call
@@ -338,7 +339,8 @@ impl Executor {
             kind: resource.kind.as_deref(),
         };
         if existing.invocation.is_some()
-            && let Ok(Backend::Process(_, invocation)) = agent.select_backend(&existing.action, true, &new.parameters)
+            && let Ok(Backend::Process(_, invocation)) =
+                agent.select_backend(existing.action.name(), true, &new.parameters)
         {
             existing.invocation = Some(invocation);
         }
@@ -359,12 +361,12 @@ impl Executor {
     /// without a resource or an action.
     fn handle_cancel_request(&mut self, request: &Request<'_>, now: Now) -> i32 {
         let (Some(name), Some(action)) = (request.resource_id(), request.action()) else { return INVALID };
-        self.cancel_operation(name, action, request.interval(), now)
+        self.cancel_operation(name, &Task::of(action), request.interval(), now)
     }
 
     /// Cancels a resource's pending or recurring operation with this action and interval. Returns 0, `-ENODEV` for an
     /// unknown resource, or `-EOPNOTSUPP` if there is no such operation to cancel.
-    fn cancel_operation(&mut self, name: &str, action: &str, interval: u32, now: Now) -> i32 {
+    fn cancel_operation(&mut self, name: &str, action: &Task, interval: u32, now: Now) -> i32 {
         let Some(resource) = self.resources.get(name) else { return NO_RESOURCE };
         let is_match = |id: &&OperationId| {
             self.operations
@@ -382,7 +384,7 @@ impl Executor {
     /// Cancels a resource's recurring operations, either all or only those of one client.
     pub(super) fn cancel_all_recurring(&mut self, name: &str, client: Option<ClientId>, now: Now) {
         let Some(resource) = self.resources.get(name) else { return };
-        let all: Vec<(String, u32)> = resource
+        let all: Vec<(Task, u32)> = resource
             .recurring
             .iter()
             .chain(&resource.pending)
@@ -412,7 +414,8 @@ impl Executor {
         {
             let operations = resource.recurring.iter().filter_map(|id| self.operations.get(id));
             let operations = operations.filter(|operation| !operation.cancelled);
-            let rows = operations.map(|operation| (operation.action.as_str(), operation.interval, operation.timeout));
+            let rows = operations
+                .map(|operation| (operation.action.name(), operation.interval, encode_timer(operation.timeout)));
             messages::list_recurring(&mut reply, name, rows);
         }
         if request.options() & messages::options::ANNOUNCE_RUNNING != 0 {

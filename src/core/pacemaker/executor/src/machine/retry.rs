@@ -1,9 +1,11 @@
 //! Repeats operations within their timeout until they are complete. A unit is checked until it has reached the requested state. A
 //! Nagios plugin is run until the monitored service works.
 
-use super::operation::{FirstAttempt, Operation, State, unsigned_millis};
+use super::operation::{FirstAttempt, Operation, State};
 use super::{Executor, Now, OperationId};
 use core_agents::{ExecStatus, Outcome, ocf};
+use core_cib_model::values::Task;
+use core_messages::executor::{decode_timer, encode_timer};
 use core_types::Level;
 use std::time::Duration;
 
@@ -26,11 +28,16 @@ impl Operation {
 }
 
 impl FirstAttempt {
+    /// Returns the timeout as upstream calculates with it here: without one, or with a negative one, no time is left.
+    fn timeout_millis(&self) -> i64 {
+        encode_timer(self.timeout).into()
+    }
+
     /// Returns the time since the first run and the time left until the timeout, in milliseconds.
     pub(super) fn elapsed_and_remaining(&self, now: Now) -> (i64, i64) {
         let elapsed = self.run.map_or(Duration::ZERO, |run| now.monotonic.saturating_sub(run));
         let elapsed = i64::try_from(elapsed.as_millis()).unwrap_or(i64::MAX);
-        (elapsed, i64::from(self.timeout).saturating_sub(elapsed))
+        (elapsed, self.timeout_millis().saturating_sub(elapsed))
     }
 }
 
@@ -43,7 +50,7 @@ impl Executor {
         let (elapsed, left) = first_attempt.elapsed_and_remaining(now);
         let times = format!("elapsed={elapsed}ms, remaining={left}ms");
         let (name, requested) = (&operation.resource, &first_attempt.action);
-        let pause = retry_delay(i64::from(first_attempt.timeout), left);
+        let pause = retry_delay(first_attempt.timeout_millis(), left);
         if pause >= left {
             let text = format!("Giving up on {name} {requested} (rc={}): timeout ({times})", operation.code);
             self.log(Level::Notice, "action_complete", text);
@@ -57,22 +64,21 @@ impl Executor {
                 (Level::Notice, format!("{name} {} {failed}", operation.action))
             }
         };
-        operation.timeout = i32::try_from(left).unwrap_or(i32::MAX);
+        operation.timeout = to_timer(left);
         self.log(level, "action_complete", format!("{state}: re-scheduling ({times}, start_delay={pause}ms)"));
-        self.requeue_operation(id, pause, now);
+        self.requeue_operation(id, to_timer(pause), now);
         None
     }
 
-    /// Appends the active operation to its resource's pending operations, with a start delay of `pause` milliseconds. It
+    /// Appends the active operation to its resource's pending operations, with `pause` as its start delay. It
     /// stays ahead of probes, which would not see yet what it leaves.
-    fn requeue_operation(&mut self, id: OperationId, pause: i64, now: Now) {
+    fn requeue_operation(&mut self, id: OperationId, pause: Option<Duration>, now: Now) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
         let name = operation.resource.clone();
         (operation.run, operation.run_epoch, operation.queued) = (None, 0, Some(now.monotonic));
         (operation.state, operation.unit_action, operation.pid) = (State::Pending, None, None);
-        operation.start_delay = i32::try_from(pause).unwrap_or(i32::MAX);
-        let due = (pause > 0).then(|| now.monotonic + unsigned_millis(operation.start_delay));
-        self.set_timer(id, due);
+        operation.start_delay = pause;
+        self.set_timer(id, pause.map(|pause| now.monotonic + pause));
         if let Some(resource) = self.resources.get_mut(&name) {
             resource.active = None;
             let is_probe = |other: &OperationId| self.operations.get(other).is_some_and(Operation::is_probe);
@@ -101,9 +107,9 @@ impl Executor {
         if !self.resources.get(&operation.resource).is_some_and(super::Resource::is_plugin) {
             return Some(outcome);
         }
-        if operation.has_action("monitor", 0) && outcome.is_success() {
+        if operation.has_action(&Task::Monitor, 0) && outcome.is_success() {
             operation.code = ocf::NOT_RUNNING;
-        } else if operation.has_action("start", 0) && !outcome.is_success() {
+        } else if operation.has_action(&Task::Start, 0) && !outcome.is_success() {
             operation.record_first_attempt();
             let final_outcome = self.schedule_retry(id, &outcome, now)?;
             self.restore_times(id);
@@ -112,6 +118,11 @@ impl Executor {
         }
         Some(outcome)
     }
+}
+
+/// Converts the result of a calculation in milliseconds to the time of a timer.
+fn to_timer(millis: i64) -> Option<Duration> {
+    decode_timer(i32::try_from(millis).unwrap_or(i32::MAX))
 }
 
 /// Returns the pause before the next run: a tenth of `timeout`, or half of the time `left` if that does not suffice, at

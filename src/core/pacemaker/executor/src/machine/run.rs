@@ -1,10 +1,12 @@
 //! Runs operations: their order, processes, timeouts and results.
 
-use super::operation::{State, unsigned_millis};
+use super::operation::State;
 use super::{Action, Executor, Now, OperationId};
 use core_agents::{
     Agent, Backend, Class, Ended, ExecStatus, Invocation, Outcome, ProcessExit, StartError, missing, ocf, output_lines,
 };
+use core_cib_model::values::Task;
+use core_messages::executor::encode_timer;
 use core_types::Level;
 use std::time::Duration;
 
@@ -54,7 +56,7 @@ impl Executor {
         if resource.is_fence_device() {
             return self.begin_device_operation(id, now);
         }
-        if resource.is_plugin() && operation.action.eq_ignore_ascii_case("stop") {
+        if resource.is_plugin() && operation.action.ignoring_case() == Task::Stop {
             // the service runs elsewhere
             return self.finish_without_run(id, Outcome::new(ocf::OK, ExecStatus::Done), now);
         }
@@ -64,7 +66,7 @@ impl Executor {
             provider: resource.provider.as_deref(),
             kind: resource.kind.as_deref(),
         };
-        match agent.select_backend(&operation.action, operation.is_recurring(), &operation.parameters) {
+        match agent.select_backend(operation.action.name(), operation.is_recurring(), &operation.parameters) {
             Err(outcome) => self.finish_without_run(id, outcome, now),
             Ok(Backend::Service) => self.request_service_class(id),
             Ok(backend) => self.begin_with_backend(id, backend, now),
@@ -130,8 +132,8 @@ impl Executor {
         let timeout = operation.timeout;
         if operation.cancelled {
             self.kill(id);
-        } else if timeout != 0 {
-            self.set_timer(id, Some(now.monotonic + unsigned_millis(timeout)));
+        } else if let Some(timeout) = timeout {
+            self.set_timer(id, Some(now.monotonic + timeout));
         }
     }
 
@@ -156,7 +158,7 @@ impl Executor {
             }
             error => {
                 let (outcome, stderr, line) =
-                    error.outcome(class, &action, &path, &operation.key(), &operation.resource);
+                    error.outcome(class, action.name(), &path, &operation.key(), &operation.resource);
                 output.stderr = stderr;
                 self.actions.push(Action::Log(line));
                 outcome
@@ -178,10 +180,10 @@ impl Executor {
         let ended = Ended {
             class: operation.class,
             agent: operation.class.agent_label(),
-            action: &operation.action,
+            action: operation.action.name(),
             key: &key,
             pid,
-            timeout: operation.timeout,
+            timeout: encode_timer(operation.timeout),
             timed_out: operation.state == State::Running { timed_out: true },
             cancelled: operation.cancelled,
         };
@@ -231,7 +233,7 @@ impl Executor {
         if operation.code != outcome.code {
             operation.changed_epoch = now.epoch;
         }
-        operation.code = operation.class.to_ocf(&operation.action, outcome.code);
+        operation.code = operation.class.to_ocf(operation.action.name(), outcome.code);
     }
 
     /// Reports the result of an operation for which no process is needed or possible. A recurring one stays dormant and

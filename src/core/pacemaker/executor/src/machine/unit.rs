@@ -7,12 +7,13 @@
 //! A call is repeated only after the bus has failed it. The bus limits the number of unanswered calls, and would refuse all further
 //! ones if a paused systemd got each call several times.
 
-use super::operation::{State, unsigned_millis};
+use super::operation::State;
 use super::run::Output;
 use super::{Action, Executor, Now, OperationId};
 use core_agents::{
     Agent, Class, ExecStatus, Outcome, Override, UnitAction, UnitAnswer, UnitCall, UnitStep, ocf, unit_job_outcome,
 };
+use core_cib_model::values::Task;
 use core_types::{Change, Level};
 use std::time::Duration;
 
@@ -58,7 +59,7 @@ impl Executor {
         }
         let class_name = class.unwrap_or(Class::Lsb).name();
         let agent = Agent { resource: &name, class: Some(class_name), provider: None, kind: Some(&kind) };
-        let backend = agent.select_backend(&operation.action, operation.is_recurring(), &operation.parameters);
+        let backend = agent.select_backend(operation.action.name(), operation.is_recurring(), &operation.parameters);
         let (level, text) = match class {
             Some(_) => (Level::Debug, format!("Found {class_name} agent {kind} for {name}")),
             None => (Level::Info, format!("Assuming resource class lsb for agent {kind} for {name}")),
@@ -80,17 +81,17 @@ impl Executor {
             operation.job = Some(UnitAction::ANY_JOB.to_owned());
         }
         let Some(unit) = operation.unit.clone() else { return };
-        let action = operation.class.action(&operation.action).to_owned();
+        let action = operation.class.action(operation.action.name()).to_owned();
 
         // A unit that has crashed is stopped, even while its job waits for other units.
-        let is_stop = operation.first_attempt.as_ref().is_some_and(|first| first.action.eq_ignore_ascii_case("stop"));
+        let is_stop = operation.first_attempt.as_ref().is_some_and(|first| first.action.ignoring_case() == Task::Stop);
         let job = operation.job.clone().filter(|_| !is_stop || self.release.has(Change::UnitsEndWithJobs));
 
         let (unit_action, call) = UnitAction::begin(&unit, &action, false);
         let awaits_reload = operation.unsettled.is_some_and(|wait| wait.is_reload);
         let unit_action = unit_action.after_job(job).with_reload_limit(operation.is_recurring() && !awaits_reload);
         (operation.state, operation.unit_action) = (State::CallingSystemd, Some(unit_action));
-        operation.deadline = now.monotonic + unsigned_millis(operation.timeout) + GRACE;
+        operation.deadline = now.monotonic + operation.timeout.unwrap_or_default() + GRACE;
         let text = format!("Performing asynchronous {action} op on systemd unit {unit} for resource {name}");
         self.log(Level::Debug, "services__execute_systemd", text);
         self.call_systemd(id, None, call);
@@ -154,7 +155,7 @@ impl Executor {
         let (Some(unit_action), Some(unit)) = (&mut operation.unit_action, &operation.unit) else { return };
         let refusal = match &answer {
             Ok(UnitAnswer::Refused(_, reason)) => {
-                let (action, name) = (operation.class.action(&operation.action), &operation.resource);
+                let (action, name) = (operation.class.action(operation.action.name()), &operation.resource);
                 Some(format!("DBus request for {action} of systemd unit {unit} for resource {name} failed: {reason}"))
             }
             _ => None,
@@ -180,7 +181,7 @@ impl Executor {
     /// Fails an operation on a unit that systemd has not answered in time.
     fn time_out_unit(&mut self, id: OperationId, now: Now) {
         let Some(operation) = self.operations.get(&id) else { return };
-        let (action, name) = (operation.class.action(&operation.action).to_owned(), operation.resource.clone());
+        let (action, name) = (operation.class.action(operation.action.name()).to_owned(), operation.resource.clone());
         let unit = operation.unit.clone().unwrap_or_default();
         let text = format!("{action} action for systemd unit {unit} named '{name}' timed out");
         self.log(Level::Info, "systemd_timeout_callback", text);
@@ -232,9 +233,8 @@ impl Executor {
             operation.record_first_attempt();
             return self.schedule_retry(id, &outcome, now);
         }
-        let is_same = |action: &str, other: &str| action.eq_ignore_ascii_case(other);
-        let has_begun =
-            outcome.is_success() && (is_same(&operation.action, "start") || is_same(&operation.action, "stop"));
+
+        let has_begun = outcome.is_success() && matches!(operation.action.ignoring_case(), Task::Start | Task::Stop);
         if operation.first_attempt.is_none() {
             // It has joined a job that has already had its time. A second timeout would delay the recovery.
             if operation.job.as_ref().is_some_and(|job| self.overdue_jobs.remove(job)) {
@@ -244,10 +244,10 @@ impl Executor {
                 return Some(outcome);
             }
             operation.record_first_attempt();
-            operation.action = "monitor".to_owned();
+            operation.action = Task::Monitor;
         }
         let first_attempt = operation.first_attempt.as_ref()?;
-        let is_stop = is_same(&first_attempt.action, "stop");
+        let is_stop = first_attempt.action.ignoring_case() == Task::Stop;
         let is_in_progress = has_begun || is_pending || (outcome.is_success() && is_stop);
         if !is_in_progress {
             let (elapsed, left) = first_attempt.elapsed_and_remaining(now);

@@ -9,7 +9,7 @@
 //! Two runs could meet two brief restarts. So extra runs watch the unit in between. They only look for its return, because a restart
 //! also passes through `inactive`.
 
-use super::operation::{Operation, Unsettled, unsigned_millis};
+use super::operation::{Operation, Unsettled};
 use super::retry::timeout_outcome;
 use core_agents::{ExecStatus, Outcome, UnitAction, ocf};
 use std::time::Duration;
@@ -33,7 +33,7 @@ impl Operation {
         }
 
         let interval = Duration::from_millis(self.interval.into());
-        let timeout = if self.timeout == 0 { interval } else { unsigned_millis(self.timeout) };
+        let timeout = self.timeout.unwrap_or(interval);
         let deadline = now + timeout + reload.unwrap_or_default();
         let mut wait = earlier.unwrap_or(Unsettled { deadline, regular_run: now, is_reload });
         if !is_extra {

@@ -1,19 +1,19 @@
 //! Runs actions of devices: their order, delays, timeouts and retries.
 
 use super::Delegate;
-use super::job::Job;
+use super::job::{Job, Work};
 use crate::action::{Action, AgentExit, RunId};
 use crate::agent::agent_for;
-use crate::device::{Device, is_fencing};
+use crate::device::{ACTION_LIMIT, Device};
 use core_agents::{Class, Ended, ExecStatus, Outcome, ProcessExit, StartError, output_lines};
-use core_cib_model::values::NodeName;
-use core_messages::fencer::{FenceResult, code};
+use core_cib_model::values::{FenceAction, NodeName};
+use core_messages::fencer::{Delay, FenceResult, code};
 use core_types::{Level, LogLine, Now};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// Time limit in seconds for actions without one.
-const TIMEOUT: i32 = 60;
+/// Timeout of actions without one.
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// Delay before a failed action runs again.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Part of the timeout, in percent, after which a failed action does not run again.
@@ -27,12 +27,12 @@ const KILL_TIMEOUT: Duration = Duration::from_secs(5);
 #[derive(Clone, Debug)]
 pub(super) struct Command {
     pub(super) job: Job,
-    pub(super) action: String,
+    pub(super) action: FenceAction,
     pub(super) target: Option<NodeName>,
     /// Id of the device.
     pub(super) device: String,
-    /// Timeout in seconds.
-    timeout: i32,
+    /// Timeout of all attempts together.
+    timeout: Duration,
     pub(super) state: State,
     /// Whether the target has joined since the agent started. The device may have acted before that.
     pub(super) is_outdated: bool,
@@ -64,7 +64,7 @@ pub(super) struct Attempt {
     count: u32,
     agent: String,
     /// The action that the agent supports.
-    action: String,
+    action: FenceAction,
     /// Start of the first attempt.
     began: Duration,
     /// When the agent is killed. After that, when it is ignored.
@@ -100,11 +100,6 @@ impl Command {
     pub(super) fn targeting(&self) -> String {
         self.target.as_ref().map_or_else(String::new, |target| format!(" targeting {target}"))
     }
-
-    /// Returns the time limit for all attempts together.
-    fn timeout(&self) -> Duration {
-        Duration::from_secs(self.timeout.max(0).unsigned_abs().into())
-    }
 }
 
 /// Returns the result of an agent that ran, and a line for the log.
@@ -113,7 +108,7 @@ fn interpret_exit(exit: &ProcessExit, attempt: &Attempt, key: &str, pid: u32, ti
     let ended = Ended {
         class,
         agent: class.agent_label(),
-        action: &attempt.action,
+        action: attempt.action.name(),
         key,
         pid,
         timeout: i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX),
@@ -132,57 +127,53 @@ pub(super) fn removed_device() -> FenceResult {
 }
 
 impl Delegate {
-    /// Queues an action of a device (`schedule_stonith_command()`). `timeout` is in seconds, and the device's own has
-    /// precedence. The `requested` delay in seconds is added to that of the device; -1 disables both.
-    pub(super) fn queue_command(
-        &mut self,
-        (job, device): (Job, &str),
-        (action, target): (&str, Option<&str>),
-        (timeout, requested): (i32, i32),
-        now: Now,
-    ) {
+    /// Queues an action of a device (`schedule_stonith_command()`).
+    pub(super) fn queue_command(&mut self, job: Job, device: &str, work: Work, now: Now) {
         let id = RunId(self.next_id());
-        let timeout = if timeout > 0 { timeout } else { TIMEOUT };
-        let own = self.devices.get(device).and_then(|device| device.timeout(action));
+        let Work { action, target, timeout, delay } = work;
+        let own_timeout = self.devices.get(device).and_then(|device| device.timeout(&action));
         let mut command = Command {
             job,
-            action: action.to_owned(),
-            target: target.map(NodeName::from),
+            action,
+            target,
             device: device.to_owned(),
-            timeout: own.filter(|own| *own > 0).unwrap_or(timeout),
+            timeout: own_timeout.or(timeout).unwrap_or(TIMEOUT),
             state: State::Queued { not_before: None },
             is_outdated: false,
         };
-        if requested >= 0 {
-            let delay = self.compute_delay(&command, requested, now);
-            command.state = State::Queued { not_before: (delay > Duration::ZERO).then(|| now.monotonic + delay) };
+
+        if delay != Delay::Disabled {
+            let wait = self.compute_delay(&command, delay.requested(), now);
+            command.state = State::Queued { not_before: (!wait.is_zero()).then(|| now.monotonic + wait) };
         }
         self.commands.insert(id, command);
     }
 
-    /// Returns the `requested` seconds plus, for fencing, a random time between `pcmk_delay_base` and `pcmk_delay_max`.
+    /// Returns the `requested` delay plus, for fencing, a random time between `pcmk_delay_base` and `pcmk_delay_max`.
     /// Logs the delay.
-    fn compute_delay(&mut self, command: &Command, requested: i32, now: Now) -> Duration {
+    fn compute_delay(&mut self, command: &Command, requested: Duration, now: Now) -> Duration {
         const FUNCTION: &str = "schedule_stonith_command";
-        let Command { action, device, timeout, .. } = command;
-        let configured = self.devices.get(device).filter(|_| is_fencing(action));
-        let (mut base, mut max) = configured.map_or((0, 0), |device| device.delays(command.target.as_deref()));
-        if max == 0 {
-            max = base;
-        }
-        if max < base {
+        let Command { action, device, target, timeout, .. } = command;
+        let delays = self.devices.get(device).map_or_default(|device| device.delays(action, target.as_deref()));
+        let [base, max] = [delays.shortest(), delays.longest()].map(|time| time.as_secs());
+
+        if delays.base > delays.longest() {
             let text = format!(
-                "pcmk_delay_base ({base}s) is larger than pcmk_delay_max ({max}s) for {action} using {device} (limiting to \
-                 maximum delay)"
+                "pcmk_delay_base ({}s) is larger than pcmk_delay_max ({max}s) for {action} using {device} (limiting to \
+                 maximum delay)",
+                delays.base.as_secs()
             );
             self.output.log(Level::Warning, FUNCTION, text);
-            base = max;
         }
-        let span = u128::try_from(max - base).unwrap_or(0);
-        let choices = span + u128::from(self.release.has(core_types::Change::DelaysReachTheirMaximum));
-        let random = if span > 0 { i32::try_from(now.random % choices).unwrap_or(0) } else { 0 };
-        let delay = requested.saturating_add(base).saturating_add(random);
-        if delay > 0 {
+
+        // As upstream's, the random part is a whole number of seconds.
+        let choices = max - base + u64::from(self.release.has(core_types::Change::DelaysReachTheirMaximum));
+        let random: u64 =
+            now.random.checked_rem(choices.into()).and_then(|seconds| seconds.try_into().ok()).unwrap_or(0);
+        let delay = requested + Duration::from_secs(base + random);
+
+        if !delay.is_zero() {
+            let [delay, timeout, requested] = [delay, *timeout, requested].map(|time| time.as_secs());
             let text = format!(
                 "Delaying '{action}' action{} using {device} for {delay}s | timeout={timeout}s requested_delay={requested}s \
                  base={base}s max={max}s",
@@ -190,7 +181,7 @@ impl Delegate {
             );
             self.output.log(Level::Notice, FUNCTION, text);
         }
-        Duration::from_secs(delay.max(0).unsigned_abs().into())
+        delay
     }
 
     /// Starts queued actions as far as their devices have room for them.
@@ -211,7 +202,7 @@ impl Delegate {
         }
         let has_room = |device: &Device| {
             let count = active.get(device.definition.id.as_str()).copied().unwrap_or(0);
-            device.parameters.action_limit().is_none_or(|limit| count < limit)
+            device.parameters.get(ACTION_LIMIT).is_none_or(|limit| count < limit)
         };
         let can_start = |command: &Command| {
             matches!(command.state, State::Queued { not_before: None })
@@ -229,7 +220,7 @@ impl Delegate {
         };
         let (action, target) = (device.supported_action(&command.action), command.target.as_deref());
         let mut lines = Vec::new();
-        if action != command.action {
+        if *action != command.action {
             let text = format!(
                 "Remapping '{}' action{} using {} to '{action}' because agent '{}' does not support reboot",
                 command.action,
@@ -245,9 +236,9 @@ impl Delegate {
             number,
             count: device.parameters.attempts(action),
             agent: device.definition.agent.clone(),
-            action: action.to_owned(),
+            action: action.clone(),
             began,
-            limit: began + command.timeout(),
+            limit: began + command.timeout,
             timed_out: false,
         });
         self.output.extend(lines.into_iter().map(Action::Log));
@@ -268,12 +259,12 @@ impl Delegate {
         let mut lines = Vec::new();
         let (outcome, exit) = match ending.exit {
             Ok(exit) => {
-                let (outcome, line) = interpret_exit(&exit, attempt, &key, ending.pid, command.timeout());
+                let (outcome, line) = interpret_exit(&exit, attempt, &key, ending.pid, command.timeout);
                 lines.push(line);
                 (outcome, exit)
             }
             Err(error) => {
-                let (outcome, _, line) = error.outcome(Class::Stonith, action, agent, &key, &command.device);
+                let (outcome, _, line) = error.outcome(Class::Stonith, action.name(), agent, &key, &command.device);
                 lines.push(line);
                 let no_secrets = || Outcome::with_reason(code::ERROR, ExecStatus::NoSecrets, NO_SECRETS);
                 let outcome = if error == StartError::NoSecrets { no_secrets() } else { outcome };
@@ -295,7 +286,7 @@ impl Delegate {
     /// whether it runs again.
     fn schedule_retry(&mut self, id: RunId, status: ExecStatus, now: Now) -> bool {
         let Some(command) = self.commands.get_mut(&id) else { return false };
-        let timeout = command.timeout();
+        let timeout = command.timeout;
         let State::Running(last) = &command.state else { return false };
         let Attempt { number, count, agent, action, began, .. } = last;
         if number >= count {

@@ -1,8 +1,9 @@
 //! Why an action of a device runs: for a request, or for a search that must know whether the device can fence a target.
 
 use super::RequestContext;
-use core_messages::fencer::{Fencing, Operation};
-use std::collections::VecDeque;
+use core_cib_model::values::{FenceAction, NodeName};
+use core_messages::fencer::{Delay, Fencing, Operation};
+use std::{collections::VecDeque, time::Duration};
 
 /// Why an action runs.
 #[derive(Clone, Debug)]
@@ -11,6 +12,30 @@ pub(super) enum Job {
     Order(Box<Order>),
     /// It shows whether the device can fence a target.
     Check(SearchId),
+}
+
+/// What a device is to do, and the times that its requester wants.
+#[derive(Clone, Debug)]
+pub(super) struct Work {
+    pub(super) action: FenceAction,
+    pub(super) target: Option<NodeName>,
+    /// The timeout, unless the device has its own.
+    pub(super) timeout: Option<Duration>,
+    pub(super) delay: Delay,
+}
+
+impl Work {
+    /// Returns what a request asks for.
+    pub(super) fn of(fencing: &Fencing) -> Work {
+        let Fencing { action, target, timeout, delay, .. } = fencing;
+        let target = if target.is_empty() { None } else { Some(target.clone()) };
+        Work { action: action.clone(), target, timeout: *timeout, delay: *delay }
+    }
+
+    /// Returns what a request to fence asks for. That is about one node, even if its name is empty.
+    pub(super) fn on_target(fencing: &Fencing) -> Work {
+        Work { target: Some(fencing.target.clone()), ..Work::of(fencing) }
+    }
 }
 
 /// The id of a search.

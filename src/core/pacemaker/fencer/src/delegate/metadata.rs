@@ -4,6 +4,7 @@ use super::Delegate;
 use crate::action::{Action, AgentExit, RunId};
 use crate::agent::{Agent, base_name};
 use crate::device::{Device, Features};
+use core_cib_model::values::FenceAction;
 use core_types::{Level, Now};
 use std::time::Duration;
 
@@ -116,11 +117,12 @@ impl Delegate {
         let mut lines = Vec::new();
         for device in of_agent {
             let id = &device.definition.id;
-            if device.is_required("on") {
+            if device.is_required(&FenceAction::On) {
                 lines.push(format!("Fencing device '{id}' requires unfencing"));
             }
             if !device.features.on_target.is_empty() {
-                let actions = device.features.on_target.join(" ");
+                let actions: Vec<&str> = device.features.on_target.iter().map(FenceAction::name).collect();
+                let actions = actions.join(" ");
                 lines.push(format!("Fencing device '{id}' requires actions ({actions}) to be executed on target"));
             }
         }

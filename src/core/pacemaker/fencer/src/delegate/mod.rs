@@ -17,7 +17,7 @@ use crate::action::{Action, AgentExit, RunId};
 use crate::device::Device;
 use crate::nodes::Nodes;
 use command::Command;
-use core_cib_model::values::NodeName;
+use core_cib_model::values::{FenceAction, NodeName};
 use core_messages::departure::Safeguards;
 use core_types::{Now, Release};
 use core_xml::Document;
@@ -114,7 +114,7 @@ impl Delegate {
 
     /// Returns the ids of devices that leave nodes off when they are to reboot them.
     pub(crate) fn devices_staying_off(&self) -> BTreeSet<String> {
-        let stays_off = |device: &&Device| device.parameters.action("reboot") == "off";
+        let stays_off = |device: &&Device| device.parameters.action(&FenceAction::Reboot) == FenceAction::Off;
         self.devices.values().filter(stays_off).map(|device| device.definition.id.clone()).collect()
     }
 

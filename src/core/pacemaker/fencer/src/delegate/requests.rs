@@ -1,12 +1,13 @@
 //! Requests of clients and peers about devices.
 
-use super::job::{Job, Order};
+use super::job::{Job, Order, Work};
 use super::register::Source;
 use super::result::Summary;
 use super::search::Goal;
 use super::{Delegate, RequestContext};
 use crate::action::Action;
 use core_agents::{ExecStatus, Outcome};
+use core_cib_model::values::FenceAction;
 use core_messages::fencer::{
     Event, FenceResult, Fencing, Operation, Options, Request, code, device_change, options_in, reply_to,
 };
@@ -97,7 +98,7 @@ impl Delegate {
         let reason = match self.devices.get(&id) {
             None => Some("found"),
             // the executor starts a device before it monitors it
-            Some(device) if action == "monitor" && !device.is_started => Some("active"),
+            Some(device) if action == FenceAction::Monitor && !device.is_started => Some("active"),
             Some(_) => None,
         };
         if let Some(reason) = reason {
@@ -106,11 +107,10 @@ impl Delegate {
             let reason = format!("'{id}' not {reason}");
             return Err(Outcome::with_reason(code::ERROR, ExecStatus::NoFenceDevice, reason).into());
         }
-        let target = Some(fencing.target.clone()).filter(|target| !target.is_empty());
-        let (timeout, delay) = (fencing.timeout, fencing.delay);
+        let work = Work::of(&fencing);
         let order = Order::new(context.clone(), Operation::Execute, fencing);
         let job = Job::Order(Box::new(order));
-        self.queue_command((job, &id), (&action, target.as_deref()), (timeout, delay), now);
+        self.queue_command(job, &id, work, now);
         Ok(())
     }
 
@@ -120,10 +120,10 @@ impl Delegate {
         if fencing.device.as_deref() == Some(CONFIRMATION) {
             return Ok(());
         }
-        let target = Some(fencing.target.as_str()).filter(|target| !target.is_empty());
+
         let allows_self = options_in(&context.request).contains(Options::ALLOW_SELF);
         let goal = Goal::Answer(Box::new(context.clone()));
-        self.start_search(goal, (&fencing.action, target), (fencing.timeout, allows_self), now);
+        self.start_search(goal, Work::of(&fencing), allows_self, now);
         Ok(())
     }
 
@@ -136,13 +136,12 @@ impl Delegate {
             self.held.push(context.clone());
             return Ok(());
         }
-        let (action, target) = (fencing.action.clone(), fencing.target.clone());
-        let (timeout, delay) = (fencing.timeout, fencing.delay);
+        let work = Work::on_target(&fencing);
         let order = Order::new(context.clone(), Operation::Fence, fencing);
         match device {
             Some(id) if self.devices.contains_key(&id) => {
                 let job = Job::Order(Box::new(order));
-                self.queue_command((job, &id), (&action, Some(&target)), (timeout, delay), now);
+                self.queue_command(job, &id, work, now);
             }
             Some(id) => {
                 self.output.log(Level::Error, "fence_locally", format!("Requested device '{id}' is not available"));
@@ -153,7 +152,7 @@ impl Delegate {
                 );
             }
             // whoever sends the order has chosen this node, so that it may fence itself
-            None => self.start_search(Goal::Fence(Box::new(order)), (&action, Some(&target)), (timeout, true), now),
+            None => self.start_search(Goal::Fence(Box::new(order)), work, true, now),
         }
         Ok(())
     }

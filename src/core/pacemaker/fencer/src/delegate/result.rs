@@ -1,12 +1,11 @@
 //! Results of actions: the next device, the answer to the request, and requests that share the result.
 
 use super::command::{Command, State, removed_device};
-use super::job::{Job, Order};
+use super::job::{Job, Order, Work};
 use super::{Delegate, RequestContext};
 use crate::action::{Action, RunId};
-use crate::device::is_fencing;
 use core_agents::{ExecStatus, Outcome, output_lines};
-use core_cib_model::values::NodeName;
+use core_cib_model::values::{FenceAction, NodeName};
 use core_messages::departure::Departure;
 use core_messages::fencer::{
     Event, FenceResult, Fencing, Operation, Options, Report, client_of, fenced, notification, options_in,
@@ -32,14 +31,14 @@ impl Delegate {
     /// device, or else its result is reported. `pid` is 0 if no agent ran.
     pub(super) fn complete_command(&mut self, id: RunId, result: &FenceResult, pid: u32, now: Now) {
         let Some(Command { job, action, target, device, is_outdated, .. }) = self.commands.remove(&id) else { return };
-        let (action, device) = (action.as_str(), device.as_str());
+        let (action, device) = (&action, device.as_str());
         let mut order = match job {
             Job::Check(search) => return self.check_ended(search, device, action, result, now),
             Job::Order(order) => order,
         };
         let is_required = self.devices.get(device).is_some_and(|device| device.is_required(action));
         if result.is_success()
-            && matches!(action, "list" | "monitor" | "status")
+            && matches!(action, FenceAction::List | FenceAction::Monitor | FenceAction::Status)
             && let Some(device) = self.devices.get_mut(device)
         {
             device.is_verified = true;
@@ -50,8 +49,9 @@ impl Delegate {
         match next {
             // a delay is only for the first device, unless all delays are disabled
             Some(next) => {
-                let times = (order.fencing.timeout, order.fencing.delay.min(0));
-                self.queue_command((Job::Order(order), &next), (action, target.as_deref()), times, now);
+                let Fencing { timeout, delay, .. } = order.fencing;
+                let work = Work { action: action.clone(), target, timeout, delay: delay.for_later_devices() };
+                self.queue_command(Job::Order(order), &next, work, now);
             }
             None => {
                 self.report_result(&order, Some(device), result, false);
@@ -67,7 +67,7 @@ impl Delegate {
     fn next_device(
         &self,
         next: &mut VecDeque<String>,
-        action: &str,
+        action: &FenceAction,
         is_success: bool,
         is_required: bool,
     ) -> Option<String> {
@@ -93,7 +93,7 @@ impl Delegate {
         let is_lost = |owner: &NodeName| *owner == fencing.target || !self.members.contains(owner);
         let is_final = context.peer.as_ref().is_some_and(is_lost)
             && result.is_success()
-            && is_fencing(&fencing.action)
+            && fencing.action.is_fencing()
             && !fencing.options.contains(Options::TOPOLOGY);
         let report = Report { fencing, delegate: None, merged, is_final, result: result.clone() };
         let message = if *operation == Operation::Execute { report.execution() } else { report.attempt() };
@@ -119,7 +119,7 @@ impl Delegate {
                     && other.fencing.client != order.fencing.client
                     && command.target.as_deref().map(str::to_ascii_lowercase)
                         == done.target.map(str::to_ascii_lowercase)
-                    && command.action == done.action
+                    && command.action == *done.action
                     && Some(command.device.as_str()) == done.device
             }
             Job::Check(_) => false,
@@ -226,7 +226,7 @@ impl Delegate {
 /// An action as the log describes it.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Summary<'a> {
-    pub(super) action: &'a str,
+    pub(super) action: &'a FenceAction,
     pub(super) target: Option<&'a str>,
     pub(super) device: Option<&'a str>,
     /// Process id of the agent; 0 without one.

@@ -1,11 +1,11 @@
 //! Finds the devices that can fence a target. Some agents must be asked first.
 
-use super::job::{Job, Order, SearchId};
+use super::job::{Job, Order, SearchId, Work};
 use super::{Delegate, RequestContext};
 use crate::device::{Answer, Task};
 use core_agents::{ExecStatus, Outcome};
-use core_cib_model::values::NodeName;
-use core_messages::fencer::{FenceResult, Offers, Supports, code};
+use core_cib_model::values::FenceAction;
+use core_messages::fencer::{Delay, FenceResult, Offers, Supports, code};
 use core_types::{Level, Now};
 use std::collections::BTreeSet;
 
@@ -31,11 +31,8 @@ impl Goal {
 #[derive(Clone, Debug)]
 pub(super) struct Search {
     goal: Goal,
-    action: String,
-    /// Name of the node to fence, or `None` to find all devices.
-    target: Option<NodeName>,
-    /// Timeout in seconds for each agent that is asked.
-    timeout: i32,
+    /// What the devices must be able to do. Without a target, all are found. The timeout also applies to each agent that is asked.
+    work: Work,
     allows_self: bool,
     /// Number of agents that have not answered.
     open: usize,
@@ -51,7 +48,7 @@ impl Search {
 }
 
 /// Returns what went wrong with an agent that was asked, for the log.
-fn describe_failure(outcome: &Outcome, action: &str) -> String {
+fn describe_failure(outcome: &Outcome, action: &FenceAction) -> String {
     match outcome {
         Outcome { status: ExecStatus::Done, code, .. } => format!("{action} returned error code {code}"),
         Outcome { status, reason, .. } => {
@@ -63,19 +60,14 @@ fn describe_failure(outcome: &Outcome, action: &str) -> String {
 
 impl Delegate {
     /// Finds the devices that can run an action on a target (`get_capable_devices()`), and queues `list` or `status`
-    /// where needed. Holds the request back while a device waits for metadata. `timeout` is in seconds.
-    pub(super) fn start_search(
-        &mut self,
-        goal: Goal,
-        (action, target): (&str, Option<&str>),
-        (timeout, allows_self): (i32, bool),
-        now: Now,
-    ) {
+    /// where needed. Holds the request back while a device waits for metadata.
+    pub(super) fn start_search(&mut self, goal: Goal, work: Work, allows_self: bool, now: Now) {
         if self.devices.values().any(|device| self.awaits_metadata(device)) {
             self.held.push(goal.context().clone());
             return;
         }
 
+        let (action, target) = (&work.action, work.target.as_deref());
         let mut found = BTreeSet::new();
         let mut questions = Vec::new();
         let mut lines = Vec::new();
@@ -104,23 +96,16 @@ impl Delegate {
             }
         }
         lines.into_iter().for_each(|text| self.output.log(Level::Info, "can_fence_host_with_device", text));
-        let search = Search {
-            goal,
-            action: action.to_owned(),
-            target: target.map(NodeName::from),
-            timeout,
-            allows_self,
-            open: questions.len(),
-            found,
-        };
+        let search = Search { goal, work: work.clone(), allows_self, open: questions.len(), found };
         if search.open == 0 {
             return self.finish_search(search, now);
         }
         let id = self.next_id();
         self.searches.insert(id, search);
         for (device, check) in questions {
-            let asked_about = target.filter(|_| check == "status");
-            self.queue_command((Job::Check(SearchId(id)), &device), (check, asked_about), (timeout, 0), now);
+            let target = if check == FenceAction::Status { work.target.clone() } else { None };
+            let question = Work { action: check, target, timeout: work.timeout, delay: Delay::OfDevices };
+            self.queue_command(Job::Check(SearchId(id)), &device, question, now);
         }
     }
 
@@ -129,16 +114,16 @@ impl Delegate {
         &mut self,
         SearchId(id): SearchId,
         device: &str,
-        check: &str,
+        check: &FenceAction,
         result: &FenceResult,
         now: Now,
     ) {
         let Some(search) = self.searches.get_mut(&id) else { return };
-        let target = search.target.clone().unwrap_or_default();
+        let target = search.work.target.clone().unwrap_or_default();
         let (mut can, mut lines) = (false, Vec::new());
         let assume = |what: &str| format!("Assuming {device} cannot fence {target} because {what}");
         if let Some(known) = self.devices.get_mut(device) {
-            if check == "status" {
+            if *check == FenceAction::Status {
                 // the codes are those of a node that is on or off
                 can = result.outcome.status == ExecStatus::Done && matches!(result.outcome.code, 0 | 2);
                 if !can && result.outcome != Outcome::new(code::ERROR, ExecStatus::Done) {
@@ -165,7 +150,7 @@ impl Delegate {
         }
         search.open -= 1;
         let finished = if search.open == 0 { self.searches.remove(&id) } else { None };
-        let function = if check == "status" { "status_search_cb" } else { "dynamic_list_search_cb" };
+        let function = if *check == FenceAction::Status { "status_search_cb" } else { "dynamic_list_search_cb" };
         lines.into_iter().for_each(|(level, text)| self.output.log(level, function, text));
         if let Some(search) = finished {
             self.finish_search(search, now);
@@ -175,15 +160,12 @@ impl Delegate {
     /// Answers the query with the devices that were found, or queues the fencing on the first of them. Reports a
     /// failure if there is none to fence with.
     fn finish_search(&mut self, search: Search, now: Now) {
-        let Search { goal, action, target, timeout, allows_self, mut found, .. } = search;
+        let Search { goal, work, allows_self, mut found, .. } = search;
+        let Work { action, target, .. } = &work;
         match goal {
             Goal::Answer(context) => {
-                let task = target.as_deref().map(|target| Task {
-                    action: &action,
-                    target,
-                    local_node: &self.local_node,
-                    allows_self,
-                });
+                let task =
+                    target.as_deref().map(|target| Task { action, target, local_node: &self.local_node, allows_self });
                 // a device may have been removed meanwhile
                 let devices = found.iter().filter_map(|id| self.devices.get(id));
                 let mut devices: Vec<_> = devices.map(|device| device.offer(task)).collect();
@@ -192,7 +174,7 @@ impl Delegate {
                 }
                 let offers = Offers { fencing: None, devices };
                 let reply = offers.reply(&context.request, target.as_deref());
-                let text = match &target {
+                let text = match target {
                     Some(target) => format!("Found {} matching devices for target '{target}'", offers.devices.len()),
                     None => format!("{} devices installed", offers.devices.len()),
                 };
@@ -201,13 +183,13 @@ impl Delegate {
             }
             Goal::Fence(mut order) => {
                 const FUNCTION: &str = "stonith_fence_get_devices_cb";
-                if action == "on" {
+                if *action == FenceAction::On {
                     let can = |id: &String| {
                         self.devices.get(id).is_some_and(|device| device.features.supports.contains(Supports::ON))
                     };
                     found.retain(can);
                 }
-                let target = target.unwrap_or_default();
+                let target = target.as_deref().unwrap_or_default();
                 self.output.log(
                     Level::Info,
                     FUNCTION,
@@ -219,8 +201,7 @@ impl Delegate {
                     let result = Outcome::with_reason(code::ERROR, ExecStatus::NoFenceDevice, reason).into();
                     return self.report_early_failure(&order, &result);
                 };
-                let delay = order.fencing.delay;
-                self.queue_command((Job::Order(order), &first), (&action, Some(&target)), (timeout, delay), now);
+                self.queue_command(Job::Order(order), &first, work, now);
             }
         }
     }

@@ -2,18 +2,15 @@
 
 use super::Delegate;
 use super::command::Command;
-use crate::WATCHDOG_DEVICE as ID;
 use crate::action::{Action, RunId};
-use crate::device::is_fencing;
-use core_agents::targets_in;
+use crate::{WATCHDOG_DEVICE as ID, device::HOST_LIST};
 use core_agents::{ExecStatus, Outcome};
-use core_cib_model::values::NodeName;
+use core_cib_model::values::{FenceAction, NodeName};
 use core_messages::fencer::{Device as Definition, FenceResult, code};
 use core_types::{Level, Now};
 
 /// Agents of the device. The second one is for internal use in the reference.
 const AGENTS: [&str; 2] = ["fence_watchdog", "fence_watchdog_internal"];
-const HOST_LIST: &str = "pcmk_host_list";
 
 /// Returns whether a device has the watchdog's id or one of its agents. It may still be invalid.
 pub(super) fn is_watchdog_definition(device: &Definition) -> bool {
@@ -28,7 +25,7 @@ impl Delegate {
         for device in resources {
             match validate_watchdog(device, is_enabled) {
                 Ok(()) => {
-                    nodes.extend(device.parameters.get(HOST_LIST).into_iter().flat_map(|list| targets_in(list)));
+                    nodes.extend(HOST_LIST.get(&device.parameters, self.release).unwrap_or_default());
                 }
                 Err(reason) => self.output.log(Level::Error, "stonith_device_register", reason),
             }
@@ -49,7 +46,7 @@ impl Delegate {
         (nodes.is_empty() || nodes.iter().any(is_own)).then(|| Definition {
             id: ID.to_owned(),
             agent: AGENTS[0].to_owned(),
-            parameters: [(HOST_LIST.to_owned(), self.local_node.to_string())].into(),
+            parameters: [(HOST_LIST.name.to_owned(), self.local_node.to_string())].into(),
             ..Definition::default()
         })
     }
@@ -69,7 +66,7 @@ impl Delegate {
 
     /// Returns the result of `list` or `monitor` on the watchdog, or an error for any action if it is not configured.
     /// Returns `None` for other actions and devices.
-    pub(super) fn watchdog_result(&self, device: &str, action: &str) -> Option<FenceResult> {
+    pub(super) fn watchdog_result(&self, device: &str, action: &FenceAction) -> Option<FenceResult> {
         if device != ID {
             return None;
         }
@@ -77,8 +74,9 @@ impl Delegate {
             let reason = "Watchdog fence device not configured";
             return Some(Outcome::with_reason(code::ERROR, ExecStatus::NoFenceDevice, reason).into());
         };
-        let output = (action == "list").then(|| nodes.iter().map(|node| format!("{node}\n")).collect());
-        matches!(action, "list" | "monitor").then(|| FenceResult { output, ..FenceResult::success() })
+        let output = (*action == FenceAction::List).then(|| nodes.iter().map(|node| format!("{node}\n")).collect());
+        matches!(action, FenceAction::List | FenceAction::Monitor)
+            .then(|| FenceResult { output, ..FenceResult::success() })
     }
 
     /// Returns whether an action is for the watchdog.
@@ -91,11 +89,11 @@ impl Delegate {
     pub(super) fn run_watchdog(&mut self, id: RunId, now: Now) {
         let Some(Command { action, target, .. }) = self.commands.get(&id) else { return };
         let is_own = target.as_ref().is_some_and(|target| self.local_node == target);
-        let result = match action.as_str() {
-            action if is_fencing(action) && is_own => return self.output.push(Action::Panic),
+        let result = match action {
+            action if action.is_fencing() && is_own => return self.output.push(Action::Panic),
             // a node that answers is on
-            "on" if is_own => FenceResult::success(),
-            action if is_fencing(action) || action == "on" => {
+            FenceAction::On if is_own => FenceResult::success(),
+            action if action.is_fencing() || *action == FenceAction::On => {
                 let reason = format!("The watchdog cannot run '{action}' for this target");
                 Outcome::with_reason(code::ERROR, ExecStatus::NotSupported, reason).into()
             }

@@ -1,6 +1,7 @@
 //! What a fence agent can do, according to its metadata.
 
 use core_agents::AgentDescription;
+use core_cib_model::values::FenceAction;
 use core_messages::fencer::Supports;
 use std::collections::BTreeMap;
 
@@ -14,7 +15,7 @@ pub(crate) struct Features {
     /// Whether nodes must be unfenced by this device before they run resources.
     pub(crate) unfences: bool,
     /// Actions that only the target itself can run.
-    pub(crate) on_target: Vec<String>,
+    pub(crate) on_target: Vec<FenceAction>,
     /// Whether the agent has a parameter for the target's node id.
     pub(crate) takes_node_id: bool,
     /// Old names of parameters, with their new names.
@@ -31,19 +32,23 @@ impl Features {
     /// Reads metadata that is already parsed.
     pub(crate) fn described_by(description: &AgentDescription) -> Features {
         let AgentDescription { parameters, actions, .. } = description;
-        let has_action = |name: &str| actions.iter().any(|action| action.name == name);
+        let has_action = |wanted: FenceAction| actions.iter().any(|action| action.name == wanted.name());
         let mut supports = Supports::empty();
-        supports.set(Supports::LIST, has_action("list"));
-        supports.set(Supports::STATUS, has_action("status"));
-        supports.set(Supports::REBOOT, has_action("reboot"));
-        supports.set(Supports::ON, has_action("on"));
+        supports.set(Supports::LIST, has_action(FenceAction::List));
+        supports.set(Supports::STATUS, has_action(FenceAction::Status));
+        supports.set(Supports::REBOOT, has_action(FenceAction::Reboot));
+        supports.set(Supports::ON, has_action(FenceAction::On));
         supports.set(Supports::PORT, description.has_parameter("port"));
         supports.set(Supports::PLUG, description.has_parameter("plug"));
         Features {
             is_known: true,
             supports,
-            unfences: actions.iter().any(|action| action.name == "on" && action.is_automatic),
-            on_target: actions.iter().filter(|action| action.is_on_target).map(|action| action.name.clone()).collect(),
+            unfences: actions.iter().any(|action| action.name == FenceAction::On.name() && action.is_automatic),
+            on_target: actions
+                .iter()
+                .filter(|action| action.is_on_target)
+                .map(|action| FenceAction::of(&action.name))
+                .collect(),
             takes_node_id: parameters.iter().any(|parameter| parameter.name == "nodeid"),
             old_names: parameters.iter().filter_map(|new| Some((new.obsoletes.clone()?, new.name.clone()))).collect(),
         }
@@ -63,7 +68,7 @@ mod tests {
             is_known: true,
             supports: Supports::PLUG | Supports::ON | Supports::REBOOT,
             unfences: true,
-            on_target: vec!["on".to_owned()],
+            on_target: vec![FenceAction::On],
             takes_node_id: true,
             old_names: [("old".to_owned(), "Plug".to_owned())].into(),
         };

@@ -1,19 +1,23 @@
 //! A fence device: what it can do, which nodes it can fence, and what other fencers learn about it.
 
+mod delays;
 mod metadata;
 mod parameters;
 mod targets;
 
 use core_agents::{NO_HOST_ARGUMENT, targets_in};
-use core_cib_model::values::NodeName;
+use core_cib_model::values::{FenceAction, NodeName};
+pub(crate) use delays::Delays;
 pub(crate) use metadata::Features;
-pub(crate) use parameters::{HostCheck, Parameters, is_fencing};
+pub use parameters::is_readable;
+pub(crate) use parameters::{ACTION_LIMIT, DELAY_BASE, HOST_LIST, HostCheck, Parameters, action_with_timeout};
 
 use crate::Action;
 use core_messages::fencer::{ActionSettings, Device as Definition, Offer, Supports};
 use core_types::{Change, Level, LogLine, Release};
+use parameters::{HOST_CHECK, HOST_MAP};
 use std::{collections::BTreeSet, time::Duration};
-use targets::{has_name, parse_plain_ports, parse_ports};
+use targets::has_name;
 
 /// Time for which a list of targets from an agent is used.
 const LIST_AGE_MAX: Duration = Duration::from_secs(60);
@@ -22,7 +26,7 @@ const LIST_AGE_MAX: Duration = Duration::from_secs(60);
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Task<'a> {
     /// `off`, `reboot` or `on`.
-    pub(crate) action: &'a str,
+    pub(crate) action: &'a FenceAction,
     /// Name of the node to fence.
     pub(crate) target: &'a str,
     /// Name of this node.
@@ -39,7 +43,7 @@ pub(crate) enum Answer {
     /// It cannot.
     No(String),
     /// Only its agent knows: run this action, `list` or `status`.
-    Ask(&'static str),
+    Ask(FenceAction),
 }
 
 /// A fence device.
@@ -72,12 +76,11 @@ impl Device {
     /// Creates a device that is not registered yet and has no metadata. Adds warnings about its parameters to `lines`.
     pub(crate) fn new(mut definition: Definition, release: Release, lines: &mut Vec<LogLine>) -> Device {
         let all = std::mem::take(&mut definition.parameters);
-        let parameters = Parameters::new(all, &definition.id, lines);
-        let parse_map = if release.has(Change::PlainHostMaps) { parse_plain_ports } else { parse_ports };
+        let parameters = Parameters::new(all, &definition.id, release, lines);
         Device {
             release,
-            targets: parameters.get("pcmk_host_list").map_or_default(targets_in),
-            ports: parameters.get("pcmk_host_map").map_or_default(parse_map),
+            targets: parameters.get(HOST_LIST).unwrap_or_default(),
+            ports: parameters.get(HOST_MAP).unwrap_or_default(),
             definition,
             parameters,
             features: Features::default(),
@@ -92,7 +95,7 @@ impl Device {
     /// Returns whether the agent gets the id of its target.
     pub(crate) fn wants_node_id(&self) -> bool {
         self.features.takes_node_id
-            && self.parameters.get("nodeid").is_none()
+            && self.parameters.text("nodeid").is_none()
             && !self.release.has(Change::NoNodeIdForAgents)
     }
 
@@ -122,7 +125,7 @@ impl Device {
     /// either one may count.
     pub(crate) fn conflicts(&self) -> impl Iterator<Item = Action> {
         let differs = |(old, new): &(&String, &String)| {
-            self.parameters.get(old).zip(self.parameters.get(new)).is_some_and(|(old, new)| old != new)
+            self.parameters.text(old).zip(self.parameters.text(new)).is_some_and(|(old, new)| old != new)
         };
         self.features.old_names.iter().filter(differs).map(|(old, new)| {
             let text = format!("Ignoring parameter '{old}' of {} because '{new}' is set, too", self.definition.id);
@@ -145,32 +148,32 @@ impl Device {
 
     /// Returns whether an action must run on this device even if another one succeeds. Only `on` can be required, for
     /// unfencing.
-    pub(crate) fn is_required(&self, action: &str) -> bool {
+    pub(crate) fn is_required(&self, action: &FenceAction) -> bool {
         let provides = self.definition.provides.as_deref();
-        action == "on"
+        *action == FenceAction::On
             && (self.features.unfences || provides.is_some_and(|word| word.eq_ignore_ascii_case("unfencing")))
     }
 
     /// Returns the action that the agent runs: `off` if it cannot `reboot`.
-    pub(crate) fn supported_action<'a>(&self, action: &'a str) -> &'a str {
-        if action == "reboot" && !self.features.supports.contains(Supports::REBOOT) { "off" } else { action }
+    pub(crate) fn supported_action<'a>(&self, action: &'a FenceAction) -> &'a FenceAction {
+        let can_reboot = self.features.supports.contains(Supports::REBOOT);
+        if *action == FenceAction::Reboot && !can_reboot { &FenceAction::Off } else { action }
     }
 
-    /// Returns `pcmk_<action>_timeout` in seconds for the action that the agent really runs; `None` if it is missing or
-    /// invalid.
-    pub(crate) fn timeout(&self, action: &str) -> Option<i32> {
+    /// Returns `pcmk_<action>_timeout` for the action that the agent really runs; `None` if it has none.
+    pub(crate) fn timeout(&self, action: &FenceAction) -> Option<Duration> {
         self.parameters.timeout(self.supported_action(action))
     }
 
-    /// Returns the minimum and maximum delay in seconds before `target` is fenced.
-    pub(crate) fn delays(&self, target: Option<&str>) -> (i32, i32) {
-        self.parameters.delays(target, self.release)
+    /// Returns the delays before an action on `target`. Only fencing has any.
+    pub(crate) fn delays(&self, action: &FenceAction, target: Option<&str>) -> Delays {
+        if action.is_fencing() { self.parameters.delays(target) } else { Delays::default() }
     }
 
     /// Returns whether this node may run an action (`localhost_is_eligible()`).
     fn may_run(&self, task: Task<'_>) -> bool {
         let is_own = task.local_node == task.target;
-        let only_on_target = self.features.on_target.iter().any(|action| action == task.action);
+        let only_on_target = self.features.on_target.contains(task.action);
         if only_on_target { is_own } else { !is_own || task.allows_self }
     }
 
@@ -178,18 +181,18 @@ impl Device {
     /// turned on, so that it can never do so itself.
     fn may_run_any(&self, task: Task<'_>) -> bool {
         self.may_run(task)
-            || task.action == "reboot"
-                && (self.may_run(Task { action: "off", ..task })
-                    || self.may_run(Task { action: "on", allows_self: false, ..task }))
+            || *task.action == FenceAction::Reboot
+                && (self.may_run(Task { action: &FenceAction::Off, ..task })
+                    || self.may_run(Task { action: &FenceAction::On, allows_self: false, ..task }))
     }
 
     /// Returns how to find out which nodes the device can fence, or why that is not possible.
     fn host_check(&self) -> Result<HostCheck, String> {
         let supports = self.features.supports;
-        match self.parameters.get("pcmk_host_check") {
-            Some(name) => HostCheck::parse(name).ok_or_else(|| format!("Invalid value for pcmk_host_check: {name}")),
+        match self.parameters.get(HOST_CHECK) {
+            Some(configured) => configured,
             None if self.has_no_list => Ok(HostCheck::Status),
-            None if ["pcmk_host_list", "pcmk_host_map"].iter().any(|name| self.parameters.get(name).is_some()) => {
+            None if [HOST_LIST.name, HOST_MAP.name].iter().any(|name| self.parameters.text(name).is_some()) => {
                 Ok(HostCheck::StaticList)
             }
             None if supports.contains(Supports::LIST) => Ok(HostCheck::DynamicList),
@@ -200,7 +203,7 @@ impl Device {
 
     /// Returns whether this node can fence a target with the device (`can_fence_host_with_device()`).
     pub(crate) fn can_fence(&self, task: Task<'_>, now: Duration) -> Answer {
-        if task.action == "on" && !self.features.supports.contains(Supports::ON) {
+        if *task.action == FenceAction::On && !self.features.supports.contains(Supports::ON) {
             return Answer::No("Agent does not support 'on'".to_owned());
         }
         if !self.may_run_any(task) {
@@ -208,12 +211,12 @@ impl Device {
         }
         let (check, is_listed) = match self.host_check() {
             Err(reason) => return Answer::No(reason),
-            Ok(HostCheck::Status) => return Answer::Ask("status"),
+            Ok(HostCheck::Status) => return Answer::Ask(FenceAction::Status),
             Ok(HostCheck::DynamicList) => match &self.listed {
                 Some((since, names)) if *since + LIST_AGE_MAX >= now && !names.is_empty() => {
                     (HostCheck::DynamicList, self.is_listed_by_agent(task.target))
                 }
-                _ => return Answer::Ask("list"),
+                _ => return Answer::Ask(FenceAction::List),
             },
             Ok(HostCheck::StaticList) => {
                 let is_port = self.ports.iter().any(|(_, port)| port.eq_ignore_ascii_case(task.target));
@@ -245,33 +248,31 @@ impl Device {
     /// Uses the agent's action `status` from now on, because `list` never worked. Returns false if the configuration wants the
     /// list.
     pub(crate) fn fall_back_to_status(&mut self) -> bool {
-        self.has_no_list = self.parameters.get("pcmk_host_check").is_none();
+        self.has_no_list = self.parameters.get(HOST_CHECK).is_none();
         self.has_no_list
     }
 
     /// Returns the timeout and delays of an action on this device, whether it is required, and whether this node must
     /// not run it.
     fn limits(&self, task: Task<'_>) -> ActionSettings {
-        let (delay_base, delay_max) = if is_fencing(task.action) { self.delays(Some(task.target)) } else { (0, 0) };
+        let Delays { base, max } = self.delays(task.action, Some(task.target));
         ActionSettings {
             required: self.is_required(task.action),
             disallowed: !self.may_run(task),
-            timeout: self.timeout(task.action).unwrap_or(0),
-            delay_max,
-            delay_base,
+            ..ActionSettings::with_times(self.timeout(task.action), base, max.unwrap_or_default())
         }
     }
 
     /// Describes the device for the answer to a query: with its limits if there is a task. Upstream adds the
     /// parameters otherwise, which no library reads, and which ACLs may deny to the client.
     pub(crate) fn offer(&self, task: Option<Task<'_>>) -> Offer {
-        let reboot = task.filter(|task| task.action == "reboot");
+        let reboot = task.filter(|task| *task.action == FenceAction::Reboot);
         let limits = task.map(|task| {
             let limits = self.limits(Task { action: self.supported_action(task.action), ..task });
             ActionSettings { disallowed: limits.disallowed && reboot.is_some(), ..limits }
         });
-        let off = |task| self.limits(Task { action: "off", ..task });
-        let on = |task| self.limits(Task { action: "on", allows_self: false, ..task });
+        let off = |task| self.limits(Task { action: &FenceAction::Off, ..task });
+        let on = |task| self.limits(Task { action: &FenceAction::On, allows_self: false, ..task });
         Offer {
             id: self.definition.id.clone(),
             agent: self.definition.agent.clone(),

@@ -6,7 +6,12 @@ use super::*;
 const NOW: Duration = Duration::from_secs(1000);
 
 fn task<'a>(action: &'a str, target: &'a str) -> Task<'a> {
-    Task { action, target, local_node: Box::leak(Box::new("me".into())), allows_self: false }
+    Task {
+        action: Box::leak(Box::new(FenceAction::of(action))),
+        target,
+        local_node: Box::leak(Box::new("me".into())),
+        allows_self: false,
+    }
 }
 
 fn can_fence(device: &Device, task: Task<'_>) -> Option<bool> {
@@ -28,15 +33,15 @@ fn configured_lists_have_names_and_ports() {
 #[test]
 fn agents_are_asked_if_nothing_is_configured() {
     let mut device = device("fence_x", &[("pcmk_host_check", "dynamic-list"), ("pcmk_host_map", "n1:7")]);
-    assert_eq!(device.can_fence(task("off", "n1"), NOW), Answer::Ask("list"));
+    assert_eq!(device.can_fence(task("off", "n1"), NOW), Answer::Ask(FenceAction::List));
     device.store_list("7\nn2 on", NOW);
     for (target, expected) in [("n1", true), ("n2", true), ("n3", false)] {
         assert_eq!(can_fence(&device, task("off", target)), Some(expected), "{target}");
     }
     let later = NOW + LIST_AGE_MAX + Duration::from_secs(1);
-    assert_eq!(device.can_fence(task("off", "n1"), later), Answer::Ask("list"));
+    assert_eq!(device.can_fence(task("off", "n1"), later), Answer::Ask(FenceAction::List));
     device.store_list("", NOW);
-    assert_eq!(device.can_fence(task("off", "n1"), NOW), Answer::Ask("list"), "an empty list is not kept");
+    assert_eq!(device.can_fence(task("off", "n1"), NOW), Answer::Ask(FenceAction::List), "an empty list is not kept");
     assert!(!device.fall_back_to_status(), "the configuration wants the list");
 }
 
@@ -45,11 +50,11 @@ fn the_check_follows_from_what_the_agent_supports() {
     let mut device = device("fence_x", &[]);
     assert_eq!(can_fence(&device, task("off", "n1")), Some(true), "no check");
     device.features.supports = Supports::STATUS;
-    assert_eq!(device.can_fence(task("off", "n1"), NOW), Answer::Ask("status"));
+    assert_eq!(device.can_fence(task("off", "n1"), NOW), Answer::Ask(FenceAction::Status));
     device.features.supports |= Supports::LIST;
-    assert_eq!(device.can_fence(task("off", "n1"), NOW), Answer::Ask("list"));
+    assert_eq!(device.can_fence(task("off", "n1"), NOW), Answer::Ask(FenceAction::List));
     assert!(device.fall_back_to_status());
-    assert_eq!(device.can_fence(task("off", "n1"), NOW), Answer::Ask("status"));
+    assert_eq!(device.can_fence(task("off", "n1"), NOW), Answer::Ask(FenceAction::Status));
     device = super::testing::device("fence_x", &[]);
     device.features.is_known = false;
     assert_eq!(can_fence(&device, task("off", "n1")), Some(true), "no metadata");
@@ -60,7 +65,7 @@ fn the_check_follows_from_what_the_agent_supports() {
 #[test]
 fn only_the_target_runs_on_target_actions() {
     let mut device = device("fence_x", &[("pcmk_host_check", "none")]);
-    device.features = Features { supports: Supports::ON, on_target: vec!["on".to_owned()], ..device.features };
+    device.features = Features { supports: Supports::ON, on_target: vec![FenceAction::On], ..device.features };
     for (action, target, expected) in [
         ("on", "me", true),
         ("on", "n1", false),
@@ -108,6 +113,6 @@ fn devices_are_the_same_if_all_that_matters_is_equal() {
 #[test]
 fn another_node_can_unfence_if_only_the_monitor_must_run_on_the_target() {
     let mut device = device("fence_x", &[("pcmk_host_check", "none")]);
-    device.features = Features { supports: Supports::ON, on_target: vec!["monitor".to_owned()], ..device.features };
+    device.features = Features { supports: Supports::ON, on_target: vec![FenceAction::Monitor], ..device.features };
     assert_eq!(can_fence(&device, task("on", "n1")), Some(true));
 }

@@ -2,10 +2,10 @@
 
 use super::phase::Phase;
 use super::timeouts::Times;
-use core_cib_model::values::NodeName;
+use core_cib_model::values::{FenceAction, NodeName};
 use core_messages::fencer::{ActionSettings, Offer, Supports};
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::{cmp::Reverse, time::Duration};
 
 /// Maximum number of devices that are accepted from one fencer.
 const DEVICES_MAX: usize = 1_000;
@@ -17,7 +17,7 @@ pub(super) struct Requirement<'a> {
     pub(super) device: Option<&'a str>,
     pub(super) phase: Phase,
     /// The action in this phase.
-    pub(super) action: &'a str,
+    pub(super) action: &'a FenceAction,
     pub(super) target: &'a NodeName,
 }
 
@@ -46,7 +46,7 @@ impl Candidate {
         wanted.device.is_none_or(|device| device == self.offer.id)
             && !self.ordered.contains(&wanted.phase)
             && !limits_in_phase(&self.offer, wanted.phase).disallowed
-            && (wanted.action != "on" || self.offer.supports.contains(Supports::ON))
+            && (*wanted.action != FenceAction::On || self.offer.supports.contains(Supports::ON))
     }
 }
 
@@ -63,8 +63,8 @@ impl Peer {
         self.devices.iter().filter(move |device| device.is_usable(&wanted)).map(|device| &device.offer)
     }
 
-    /// Returns the time that the fencer's usable devices need in seconds; 0 without any.
-    fn seconds_needed(&self, wanted: &Requirement, times: &Times) -> i64 {
+    /// Returns the time that the fencer's usable devices need; 0 without any.
+    fn time_needed(&self, wanted: &Requirement, times: &Times) -> Duration {
         self.usable_offers(wanted).map(|offer| times.of_device(&offer.id, &limits_in_phase(offer, wanted.phase))).sum()
     }
 }
@@ -154,20 +154,20 @@ impl Offers {
             .for_each(|candidate| candidate.ordered.clear());
     }
 
-    /// Returns the seconds that a fencer needs, with the delays of its devices.
-    pub(super) fn seconds_needed(&self, name: &str, wanted: &Requirement, times: &Times) -> i64 {
-        self.peers.iter().find(|peer| peer.name == name).map_or(0, |peer| peer.seconds_needed(wanted, times))
+    /// Returns the time that a fencer needs, with the delays of its devices.
+    pub(super) fn time_needed(&self, name: &str, wanted: &Requirement, times: &Times) -> Duration {
+        self.peers.iter().find(|peer| peer.name == name).map_or_default(|peer| peer.time_needed(wanted, times))
     }
 
-    /// Returns the seconds that the slowest fencer needs, with the delays of its devices; 0 if no fencer can do it.
-    pub(super) fn longest_seconds(&self, wanted: &Requirement, times: &Times) -> i64 {
-        self.peers.iter().map(|peer| peer.seconds_needed(wanted, times)).max().unwrap_or(0)
+    /// Returns the time that the slowest fencer needs, with the delays of its devices; 0 if no fencer can do it.
+    pub(super) fn longest_time(&self, wanted: &Requirement, times: &Times) -> Duration {
+        self.peers.iter().map(|peer| peer.time_needed(wanted, times)).max().unwrap_or_default()
     }
 
-    /// Returns the timeout of a device's action in seconds, without delays; 0 if it has none of its own.
-    pub(super) fn own_timeout(&self, name: &str, wanted: &Requirement) -> i32 {
-        let peer = self.peers.iter().find(|peer| peer.name == name);
-        let offer = peer.and_then(|peer| peer.usable_offers(wanted).next()).filter(|_| wanted.device.is_some());
-        offer.map_or(0, |offer| limits_in_phase(offer, wanted.phase).timeout)
+    /// Returns the timeout of a device's action, without delays; `None` if it has none of its own, or if any device may be used.
+    pub(super) fn own_timeout(&self, name: &str, wanted: &Requirement) -> Option<Duration> {
+        wanted.device?;
+        let peer = self.peers.iter().find(|peer| peer.name == name)?;
+        limits_in_phase(peer.usable_offers(wanted).next()?, wanted.phase).own_timeout()
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::nodes::Nodes;
 use core_agents::ExecStatus;
-use core_cib_model::values::NodeName;
+use core_cib_model::values::{FenceAction, NodeName};
 use core_messages::departure::Safeguards;
 use core_messages::fencer::FenceResult;
 use core_types::Release;
@@ -12,8 +12,8 @@ use std::time::Duration;
 /// Nodes that fence themselves by their watchdog when they must, or when they lose the cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Watchdog {
-    /// Time after which such a node counts as fenced (`stonith-watchdog-timeout`); 0 if no node does this.
-    pub(crate) timeout: Duration,
+    /// Time after which such a node counts as fenced (`stonith-watchdog-timeout`); `None` if no node does this.
+    pub(crate) timeout: Option<Duration>,
     /// Names of these nodes. `None` means all nodes.
     pub(crate) nodes: Option<BTreeSet<NodeName>>,
 }
@@ -58,9 +58,9 @@ impl Cluster {
 
     /// Returns the time after which a node counts as fenced by its watchdog. Returns `None` if it has none, and for `on`: only the
     /// node itself can tell that it is on.
-    pub(super) fn watchdog_time(&self, node: &str, action: &str) -> Option<Duration> {
+    pub(super) fn watchdog_time(&self, node: &str, action: &FenceAction) -> Option<Duration> {
         let Watchdog { timeout, nodes } = &self.watchdog;
         let is_listed = nodes.as_ref().is_none_or(|nodes| nodes.iter().any(|name| name == node));
-        (is_listed && !timeout.is_zero() && action != "on").then_some(*timeout)
+        if is_listed && *action != FenceAction::On { *timeout } else { None }
     }
 }

@@ -49,7 +49,7 @@ impl Owner {
         let Report { fencing, delegate, merged, result, .. } = report;
         let id = fencing.id.clone();
         // a delegate that reports for the owner does not name the action
-        let is_from_delegate = fencing.action == messages::Operation::Fence.name();
+        let is_from_delegate = fencing.action.name() == messages::Operation::Fence.name();
         // as in the reference, the sender stands for a missing delegate, unless nothing was tried
         let was_tried = result.outcome.status != ExecStatus::NoFenceDevice && !is_presumed(&result);
         let delegate = delegate.or_else(|| was_tried.then(|| peer.to_owned()));

@@ -2,12 +2,12 @@
 
 use super::context::Context;
 use super::op::{EndTime, Operation, Stage};
-use super::timeouts::{duration, with_margin};
+use super::timeouts::basic_wait;
 use super::work::{ActiveOperation, Conclusion};
 use super::{Owner, presumed_failure};
 use crate::{Action, Now};
 use core_agents::ExecStatus;
-use core_cib_model::values::NodeName;
+use core_cib_model::values::{FenceAction, NodeName};
 use core_messages::departure::Departure;
 use core_messages::fencer::{Event, FenceResult, Fencing, Options, notification, timeout_update, total_timeout};
 use core_types::Level;
@@ -51,6 +51,7 @@ impl Owner {
         operation.fencing.options.set(Options::TOPOLOGY, !levels.is_empty());
         let fencing = &operation.fencing;
         let Fencing { target, action, timeout, .. } = fencing;
+        let timeout = timeout.unwrap_or_default().as_secs();
         let text = format!("Requesting peer fencing ({action}) targeting {target} | id={id:.8} base_timeout={timeout}");
         self.output.log(Level::Notice, "initiate_remote_stonith_op", text);
         let (cluster, output) = (&self.cluster, &mut self.output);
@@ -84,8 +85,9 @@ impl Owner {
             Stage::Active(work) => work.remaining(now.monotonic),
             _ => None,
         };
-        let Fencing { target, action, client_name, timeout, .. } = &request.fencing;
-        let seconds = known.unwrap_or_else(|| with_margin((*timeout).into()));
+        let Fencing { target, action, client_name, .. } = &request.fencing;
+        let total = known.unwrap_or_else(|| basic_wait(&request.fencing));
+        let seconds = total.as_secs();
         // the reference calls the new request the original, and tools search for its line
         let text = format!(
             "Merging fencing action '{action}' targeting {target} originating from client {} with identical request from {} | \
@@ -96,19 +98,19 @@ impl Owner {
         self.output.log(Level::Notice, "merge_duplicates", text);
 
         if let Some(other) = self.history.get_mut(original).filter(|other| matches!(other.stage, Stage::Remote)) {
-            other.shared_until.get_or_insert(now.monotonic + duration(seconds));
+            other.shared_until.get_or_insert(now.monotonic + total);
         }
         if let Some(operation) = self.history.get_mut(id) {
             operation.stage = Stage::Duplicate { original: original.to_owned() };
         }
-        self.report_total(id, seconds);
+        self.report_total(id, total);
     }
 
     /// Lets the fencer of another node carry out a request whose target is this node.
     fn forward_request(&mut self, id: &str, peer: NodeName, now: Now) {
         let Some(operation) = self.history.get_mut(id) else { return };
         self.output.log(Level::Notice, "check_alternate_host", format!("Forwarding self-fencing request to {peer}"));
-        let until = now.monotonic + duration(with_margin(operation.fencing.timeout.into()));
+        let until = now.monotonic + basic_wait(&operation.fencing);
         self.output.send(Some(&peer), operation.fencing.forwarded());
         operation.stage = Stage::Forwarded { peer, successor: None, until };
     }
@@ -129,13 +131,14 @@ impl Owner {
         let Some(operation) = self.history.get_mut(id) else { return false };
         let Fencing { target, action, timeout, .. } = &operation.fencing;
         let is_missing = self.cluster.nodes.id(target).is_some() && !self.cluster.is_member(target);
-        let lacks_device = action == "on" && end.result.outcome.status == ExecStatus::NoFenceDevice;
+        let lacks_device = *action == FenceAction::On && end.result.outcome.status == ExecStatus::NoFenceDevice;
         if !is_missing || !lacks_device || operation.has_awaited_target {
             return false;
         }
         let text = format!("Waiting for the fencer of {target} to join | id={id:.8}");
         self.output.log(Level::Info, "request_peer_fencing", text);
-        operation.stage = Stage::AwaitingTarget { until: now.monotonic + TARGET_TIMEOUT.min(duration(*timeout)) };
+        operation.stage =
+            Stage::AwaitingTarget { until: now.monotonic + TARGET_TIMEOUT.min(timeout.unwrap_or_default()) };
         operation.has_awaited_target = true;
         true
     }
@@ -145,7 +148,7 @@ impl Owner {
     pub(super) fn target_joined(&mut self, node: &str, now: Now) {
         for operation in self.history.iter_mut().filter(|operation| operation.has_target(node)) {
             operation.has_target_returned = true;
-            operation.is_outdated |= operation.fencing.action != "on";
+            operation.is_outdated |= operation.fencing.action != FenceAction::On;
         }
         let is_waiting = |operation: &Operation| matches!(operation.stage, Stage::AwaitingTarget { .. });
         for id in self.history.ids(|operation| is_waiting(operation) && operation.has_target(node)) {
@@ -157,7 +160,7 @@ impl Owner {
     /// and not announced yet. Its open unfencing proves nothing for later requests: the node may reboot meanwhile.
     pub(super) fn owner_left(&mut self, peer: &str, now: Now) {
         for operation in self.history.iter_mut().filter(|operation| operation.has_target(peer)) {
-            operation.is_outdated |= operation.fencing.action == "on";
+            operation.is_outdated |= operation.fencing.action == FenceAction::On;
         }
         let is_its = |operation: &Operation| match &operation.stage {
             Stage::Remote => operation.has_owner(peer),
@@ -199,17 +202,17 @@ impl Owner {
     }
 
     /// Reports a total timeout to the clients of an operation that do not wait for the reply.
-    pub(super) fn report_total(&mut self, id: &str, seconds: i32) {
+    pub(super) fn report_total(&mut self, id: &str, total: Duration) {
         let is_concerned = |operation: &&Operation| operation.fencing.id == id || operation.awaited_id() == Some(id);
         for operation in self.history.iter().filter(is_concerned) {
             let fencing = &operation.fencing;
             match (&operation.caller, &fencing.client_node) {
                 _ if fencing.options.contains(Options::SYNCHRONOUS) => {}
                 (Some(caller), _) => {
-                    let message = total_timeout(fencing.call, seconds);
+                    let message = total_timeout(fencing.call, total);
                     self.output.push(Action::SendEvent { client: caller.client.clone(), message });
                 }
-                (None, Some(node)) => self.output.send(Some(node), timeout_update(fencing, seconds)),
+                (None, Some(node)) => self.output.send(Some(node), timeout_update(fencing, total)),
                 (None, None) => {}
             }
         }

@@ -155,8 +155,8 @@ impl Owner {
         if let Some(end) = &end {
             self.cluster.record_result(end.delegate.as_deref(), &end.result);
         }
-        if let Some(seconds) = work.take_new_total() {
-            self.report_total(id, seconds);
+        if let Some(total) = work.take_new_total() {
+            self.report_total(id, total);
         }
         if let Some(end) = end.filter(|end| !self.await_target(id, end, now)) {
             self.send_end(id, end, now);

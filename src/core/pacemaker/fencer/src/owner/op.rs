@@ -232,7 +232,7 @@ impl Operation {
         HistoryEntry {
             id: Some(id.clone()),
             target: target.clone(),
-            action: action.clone(),
+            action: action.to_string(),
             origin: origin.clone(),
             delegate: self.delegate.clone(),
             client_name: client_name.clone(),

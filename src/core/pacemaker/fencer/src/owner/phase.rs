@@ -4,6 +4,7 @@
 //! these phases: for them, the operation stays a `reboot`.
 
 use super::context::Context;
+use core_cib_model::values::FenceAction;
 use core_messages::fencer::Fencing;
 use core_types::Level;
 use std::collections::{BTreeSet, VecDeque};
@@ -21,11 +22,11 @@ pub(super) enum Phase {
 
 impl Phase {
     /// Returns the action that devices run in this phase.
-    pub(super) fn action(self, requested: &str) -> &str {
+    pub(super) fn action(self, requested: &FenceAction) -> &FenceAction {
         match self {
             Phase::Requested => requested,
-            Phase::Off => "off",
-            Phase::On => "on",
+            Phase::Off => &FenceAction::Off,
+            Phase::On => &FenceAction::On,
         }
     }
 }
@@ -72,7 +73,7 @@ impl Plan {
 
     /// Returns `Off` for a reboot at a level of several devices, else `Requested`.
     fn first_phase(level: &[String], fencing: &Fencing) -> Phase {
-        if fencing.action == "reboot" && level.len() > 1 { Phase::Off } else { Phase::Requested }
+        if fencing.action == FenceAction::Reboot && level.len() > 1 { Phase::Off } else { Phase::Requested }
     }
 
     /// Leaves the current level and starts the next one. Returns false if there is none.
@@ -112,7 +113,7 @@ impl Plan {
             return;
         }
         match self.phase {
-            Phase::Requested if context.fencing.action == "on" => {
+            Phase::Requested if context.fencing.action == FenceAction::On => {
                 // a level has succeeded: only the required devices of other levels are left, and all of them must succeed
                 self.devices = required.difference(&self.succeeded).cloned().collect();
                 self.later_levels.clear();

@@ -22,8 +22,8 @@ impl Owner {
             (Some(messages::Operation::History), false) => self.handle_history_broadcast(peer, message, now),
             (Some(messages::Operation::Poke), _) if self.cluster.is_local(peer) => self.handle_own_poke(),
             (Some(messages::Operation::TimeoutUpdate), false) => {
-                if let Some((client, call, seconds)) = updated_timeout(message) {
-                    let message = total_timeout(call, seconds);
+                if let Some((client, call, total)) = updated_timeout(message) {
+                    let message = total_timeout(call, total);
                     self.output.push(Action::SendEvent { client: client.to_owned(), message });
                 }
             }

@@ -2,13 +2,17 @@
 
 use super::Owner;
 use super::op::{Caller, Operation, Stage};
-use super::timeouts::duration;
+
 use super::work::Conclusion;
 use crate::{Action, Now, TEXT_MAX};
 use core_agents::{ExecStatus, Outcome};
-use core_messages::fencer::{self as messages, FenceResult, Fencing, Options, Request, State, code, reply_to};
+use core_cib_model::values::FenceAction;
+use core_messages::fencer::{
+    self as messages, FenceResult, Fencing, Options, Request, State, code, decode_time, reply_to,
+};
 use core_types::Level;
 use core_xml::Document;
+use std::time::Duration;
 
 /// Delegate of an operation that a person confirms.
 const PERSON: &str = "a human";
@@ -18,7 +22,8 @@ pub(super) fn has_valid_names(fencing: &Fencing) -> bool {
     let Fencing { id, target, action, origin, client, client_name, client_node, .. } = fencing;
     let optional =
         [origin.as_deref(), client.as_deref(), client_name.as_deref(), client_node.as_deref()].into_iter().flatten();
-    !target.is_empty() && [id, target.as_str(), action].into_iter().chain(optional).all(|name| name.len() <= TEXT_MAX)
+    !target.is_empty()
+        && [id, target.as_str(), action.name()].into_iter().chain(optional).all(|name| name.len() <= TEXT_MAX)
 }
 
 impl Owner {
@@ -29,7 +34,7 @@ impl Owner {
             return false;
         }
         match Request::of(request) {
-            Some(Request::Fence { tolerance, .. }) => self.handle_fence_request(request, tolerance, now),
+            Some(Request::Fence { tolerance, .. }) => self.handle_fence_request(request, decode_time(tolerance), now),
             Some(Request::History { target }) => self.handle_history_request(request, target.map(String::from), now),
             Some(Request::AddLevel(level)) => {
                 let result = self.levels.add(&level, &mut self.output);
@@ -60,8 +65,8 @@ impl Owner {
     }
 
     /// Starts an operation for a client, or ends it at once for a manual confirmation. Replies with success if the same
-    /// was done within `tolerance` seconds. Refuses invalid names, and requests while the history is full.
-    fn handle_fence_request(&mut self, request: &Document, tolerance: i32, now: Now) {
+    /// was done within `tolerance`. Refuses invalid names, and requests while the history is full.
+    fn handle_fence_request(&mut self, request: &Document, tolerance: Duration, now: Now) {
         let Some(fencing) = Fencing::of(request) else { return };
         let origin = Some(self.cluster.node.clone());
         let mut fencing = Fencing { id: self.history.new_id(now), origin, device: None, replaces: None, ..fencing };
@@ -125,18 +130,19 @@ impl Owner {
         name
     }
 
-    /// Returns whether this fencer saw this action on the target succeed less than `tolerance` seconds ago, and logs it if so.
-    fn was_fenced_recently(&mut self, target: &str, action: &str, tolerance: i32, now: Now) -> bool {
+    /// Returns whether this fencer saw this action on the target succeed less than `tolerance` ago, and logs it if so.
+    fn was_fenced_recently(&mut self, target: &str, action: &FenceAction, tolerance: Duration, now: Now) -> bool {
         let is_recent = |operation: &&Operation| {
             operation.has_target(target)
-                && operation.fencing.action == action
+                && operation.fencing.action == *action
                 && operation.state() == State::Done
-                && operation.ended.age(now).is_some_and(|age| age < duration(tolerance))
+                && operation.ended.age(now).is_some_and(|age| age < tolerance)
         };
         let Some(found) = self.history.iter().find(is_recent) else { return false };
         let delegate = found.delegate.as_deref().unwrap_or("unknown node");
         let text = format!(
-            "Target {target} was fenced ({action}) less than {tolerance}s ago by {delegate} on behalf of {}",
+            "Target {target} was fenced ({action}) less than {}s ago by {delegate} on behalf of {}",
+            tolerance.as_secs(),
             found.requester()
         );
         self.output.log(Level::Notice, "stonith_check_fence_tolerance", text);

@@ -8,7 +8,7 @@
 //! only postpones failures: the timeouts of agents and the time of a watchdog keep running.
 
 use super::op::{Operation, Stage};
-use super::timeouts::with_margin;
+use super::timeouts::basic_wait;
 use super::{Now, Owner};
 use core_messages::fencer::poke;
 use core_types::Level;
@@ -50,13 +50,13 @@ impl Operation {
         }
     }
 
-    /// Returns the seconds that a client must still wait for the result. Clients ignore 0.
-    fn seconds_left(&self, now: Duration) -> i32 {
+    /// Returns the time that a client must still wait for the result. Clients ignore 0.
+    fn time_left(&self, now: Duration) -> Duration {
         let total = match &self.stage {
             Stage::Active(work) => work.remaining(now),
             _ => None,
         };
-        total.unwrap_or_else(|| with_margin(self.fencing.timeout.into())).max(1)
+        total.unwrap_or_else(|| basic_wait(&self.fencing)).max(Duration::from_secs(1))
     }
 }
 
@@ -104,7 +104,7 @@ impl Owner {
             return;
         }
 
-        let seconds = operation.seconds_left(now.monotonic);
+        let left = operation.time_left(now.monotonic);
         let (target, awaited) = (operation.fencing.target.clone(), operation.awaited_id().map(str::to_owned));
 
         // An own operation also reports to the clients of the requests that share its result.
@@ -115,6 +115,6 @@ impl Owner {
 
         let text = format!("Fencing of {target} has waited {stalled}s for Corosync, which is not counted | id={id:.8}");
         self.output.log(Level::Info, "request_peer_fencing", text);
-        self.report_total(id, seconds);
+        self.report_total(id, left);
     }
 }

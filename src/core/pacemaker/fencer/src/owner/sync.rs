@@ -8,6 +8,7 @@ use super::request::has_valid_names;
 use super::work::Conclusion;
 use super::{Owner, is_presumed, presumed_failure};
 use crate::{Action, Now};
+use core_cib_model::values::FenceAction;
 use core_messages::fencer::{
     self as messages, Event, FenceResult, Fencing, HistoryEntry, Options, Request, State, add_history,
     history_broadcast, history_in, is_differential, notification, reply_to,
@@ -166,6 +167,7 @@ impl Owner {
         let ended = end_time(&entry, now);
         let HistoryEntry { target, action, origin, client_name, state, .. } = entry;
         let origin_name = origin.clone().unwrap_or_default();
+        let action = FenceAction::of(&action);
         let fencing = Fencing { id: id.to_owned(), target, action, origin, client_name, ..Fencing::default() };
         if !has_valid_names(&fencing) || self.history.is_full() {
             return;

@@ -261,7 +261,7 @@ impl Cluster {
                     self.listed = history_in(&message);
                 }
                 Action::SendEvent { client, message } => match Notification::of(&message) {
-                    Some(Notification::Timeout(_, seconds)) => self.totals.push((client, seconds)),
+                    Some(Notification::Timeout(_, total)) => self.totals.push((client, messages::encode_time(total))),
                     other => panic!("unexpected {other:?}"),
                 },
                 Action::Notify(event, _) => self.events.push((name.to_owned(), event)),

@@ -1,43 +1,54 @@
 //! How long devices, attempts and operations may take.
 
 use crate::WATCHDOG_DEVICE;
-use core_messages::fencer::ActionSettings;
+use core_messages::fencer::{ActionSettings, Delay, Fencing};
 use std::time::Duration;
 
-/// Adds a fifth to a number of seconds, for the messages between fencers.
-pub(super) fn with_margin(seconds: i64) -> i32 {
-    i32::try_from(seconds.max(0).saturating_mul(6) / 5).unwrap_or(i32::MAX)
+/// Adds a fifth to a time, for the messages between fencers. The result has whole seconds, so that it is what clients are told.
+fn with_margin(time: Duration) -> Duration {
+    Duration::from_secs(time.as_secs().saturating_mul(6) / 5).min(LONGEST)
 }
 
-/// Converts seconds to a duration; negative ones to 0.
-pub(super) fn duration(seconds: i32) -> Duration {
-    Duration::from_secs(u64::try_from(seconds).unwrap_or(0))
+/// The longest time that a message can carry.
+const LONGEST: Duration = Duration::from_secs(i32::MAX as u64);
+
+/// Rounds a time up to whole seconds.
+pub(super) fn rounded_up(time: Duration) -> Duration {
+    Duration::from_secs(time.as_secs().saturating_add(u64::from(time.subsec_nanos() > 0))).min(LONGEST)
 }
 
-/// The times that apply to all devices of an operation, in seconds.
+/// Returns how long an operation waits for other fencers while nothing is known about their devices.
+pub(super) fn basic_wait(fencing: &Fencing) -> Duration {
+    with_margin(fencing.timeout.unwrap_or_default())
+}
+
+/// The times that apply to all devices of an operation.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Times {
     /// Timeout of devices that have none of their own.
-    pub(super) timeout: i32,
-    /// The requested delay, for the first device only. With -1, no device has a delay.
-    pub(super) delay: i32,
-    /// The time after which the target counts as fenced by its watchdog; 0 if it has none.
-    pub(super) watchdog: i32,
+    pub(super) timeout: Duration,
+    pub(super) delay: Delay,
+    /// The time after which the target counts as fenced by its watchdog, if it has one.
+    pub(super) watchdog: Option<Duration>,
 }
 
 impl Times {
-    /// Returns the seconds that a device may need: its timeout plus its longest delay.
-    pub(super) fn of_device(&self, device: &str, limits: &ActionSettings) -> i64 {
-        let timeout = if limits.timeout > 0 { limits.timeout } else { self.timeout };
-        let timeout = if device == WATCHDOG_DEVICE { timeout.max(self.watchdog) } else { timeout };
-        let delay = if self.delay < 0 { 0 } else { limits.delay_base.max(limits.delay_max) };
-        i64::from(timeout) + i64::from(delay)
+    /// Returns the time that a device may need: its timeout plus its longest delay.
+    pub(super) fn of_device(&self, device: &str, limits: &ActionSettings) -> Duration {
+        let mut timeout = limits.own_timeout().unwrap_or(self.timeout);
+        if let Some(watchdog) = self.watchdog
+            && device == WATCHDOG_DEVICE
+        {
+            timeout = timeout.max(rounded_up(watchdog));
+        }
+
+        if self.delay == Delay::Disabled { timeout } else { timeout + limits.longest_delay() }
     }
 
-    /// Returns the time limit in seconds for devices that need `seconds`, plus the requested delay and a margin. Uses
-    /// the default timeout for 0.
-    pub(super) fn limit(&self, seconds: i64) -> i32 {
-        let seconds = if seconds > 0 { seconds } else { i64::from(self.timeout) };
-        with_margin(seconds + i64::from(self.delay.max(0)))
+    /// Returns the timeout for devices that need this time, plus the requested delay and a margin. Without any device, uses
+    /// the default timeout.
+    pub(super) fn limit(&self, needed: Duration) -> Duration {
+        let needed = if needed.is_zero() { self.timeout } else { needed };
+        with_margin(needed + self.delay.requested())
     }
 }

@@ -5,12 +5,12 @@
 use super::choose::{Offers, Requirement};
 use super::context::Context;
 use super::phase::{Phase, Plan};
-use super::timeouts::{Times, duration, with_margin};
+use super::timeouts::{Times, basic_wait, rounded_up};
 use crate::{Action, WATCHDOG_DEVICE};
 use core_agents::{ExecStatus, Outcome};
-use core_cib_model::values::NodeName;
+use core_cib_model::values::{FenceAction, NodeName};
 use core_messages::departure::Departure;
-use core_messages::fencer::{FenceResult, Fencing, Offer, Report, code};
+use core_messages::fencer::{Delay, FenceResult, Fencing, Offer, Report, code};
 use core_types::{Change, Level};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -56,11 +56,11 @@ pub(super) struct ActiveOperation {
     alternatives_until: Option<Duration>,
     /// End of the time for all attempts; `None` before the first.
     total_until: Option<Duration>,
-    /// The last total timeout in seconds, until it is reported.
-    new_total: Option<i32>,
+    /// The last total timeout, until it is reported.
+    new_total: Option<Duration>,
     attempt: Option<Attempt>,
-    /// Requested delay in seconds. It only applies to the first device.
-    delay: i32,
+    /// The delay for the next device.
+    delay: Delay,
     /// The node that got the last order for a device, or answered one.
     delegate: Option<String>,
     /// Result of the last attempt that failed.
@@ -76,7 +76,7 @@ impl ActiveOperation {
             plan,
             offers: Offers::default(),
             unanswered: context.cluster.members.clone(),
-            query_until: context.now + duration(with_margin(context.fencing.timeout.into())),
+            query_until: context.now + basic_wait(context.fencing),
             alternatives_until: (!context.cluster.hung_delegates.is_empty())
                 .then(|| context.now + ALTERNATIVES_TIMEOUT),
             total_until: None,
@@ -93,14 +93,14 @@ impl ActiveOperation {
         self.attempt.is_some()
     }
 
-    /// Returns the total timeout in seconds if it changed since the last call.
-    pub(super) fn take_new_total(&mut self) -> Option<i32> {
+    /// Returns the total timeout if it changed since the last call.
+    pub(super) fn take_new_total(&mut self) -> Option<Duration> {
         self.new_total.take()
     }
 
-    /// Returns the rest of the total timeout in seconds, once there is one.
-    pub(super) fn remaining(&self, now: Duration) -> Option<i32> {
-        self.total_until.map(|until| i32::try_from(until.saturating_sub(now).as_secs()).unwrap_or(i32::MAX))
+    /// Returns the rest of the total timeout in whole seconds, once there is one.
+    pub(super) fn remaining(&self, now: Duration) -> Option<Duration> {
+        self.total_until.map(|until| Duration::from_secs(until.saturating_sub(now).as_secs()))
     }
 
     /// Postpones all timeouts. The time of a watchdog is none: it runs on the target.
@@ -133,12 +133,11 @@ impl ActiveOperation {
         !self.unanswered.is_empty() && now < self.query_until
     }
 
-    /// Returns the default timeout, the requested delay and the target's watchdog timeout, in seconds.
+    /// Returns the default timeout, the requested delay and the target's watchdog timeout.
     fn times(&self, context: &Context) -> Times {
         let Fencing { target, action, timeout, .. } = context.fencing;
-        let watchdog = context.cluster.watchdog_time(target, action).unwrap_or_default();
-        let watchdog = i32::try_from(watchdog.as_millis().div_ceil(1000)).unwrap_or(i32::MAX);
-        Times { timeout: *timeout, delay: self.delay, watchdog }
+        let watchdog = context.cluster.watchdog_time(target, action);
+        Times { timeout: timeout.unwrap_or_default(), delay: self.delay, watchdog }
     }
 
     /// Stores the devices in a fencer's answer to the query. Starts an attempt if none runs and a delegate can be
@@ -277,7 +276,7 @@ impl ActiveOperation {
 
     /// Advances the topology past its current device, with the required devices from the offers.
     fn finish_device(&mut self, context: &mut Context) {
-        let phase = if context.fencing.action == "on" { Phase::Requested } else { Phase::On };
+        let phase = if context.fencing.action == FenceAction::On { Phase::Requested } else { Phase::On };
         let required = self.offers.required_devices(phase);
         if let Some(plan) = &mut self.plan {
             plan.finish_device(&required, context);
@@ -412,7 +411,7 @@ impl ActiveOperation {
             action: phase.action(action),
             target,
         };
-        action != "on"
+        *action != FenceAction::On
             && plan.remaining_devices(fencing).map(wanted).all(|wanted| self.offers.has_other_than_target(&wanted))
     }
 
@@ -436,35 +435,36 @@ impl ActiveOperation {
     fn send_order(&mut self, peer: &str, wanted: &Requirement, context: &mut Context) {
         let fencing = context.fencing;
         let times = self.times(context);
-        let seconds = times.limit(self.offers.seconds_needed(peer, wanted, &times));
+        let limit = times.limit(self.offers.time_needed(peer, wanted, &times));
         if self.total_until.is_none() {
-            let total = self.total_seconds(peer, wanted, &times, fencing);
+            let total = self.total_time(peer, wanted, &times, fencing);
             self.set_total(total, context);
         }
-        let timeout = Some(self.offers.own_timeout(peer, wanted)).filter(|own| *own > 0).unwrap_or(fencing.timeout);
+        let timeout = self.offers.own_timeout(peer, wanted).or(fencing.timeout);
         self.offers.mark_ordered(peer, wanted);
         let device = wanted.device.map(str::to_owned);
-        let order = Fencing { action: wanted.action.to_owned(), timeout, delay: self.delay, device, ..fencing.clone() };
+        let order = Fencing { action: wanted.action.clone(), timeout, delay: self.delay, device, ..fencing.clone() };
         let using = wanted.device.map_or_default(|device| format!(" using {device}"));
         let text = format!(
-            "Requesting that {peer} perform '{}' action targeting {}{using} | for client {} ({seconds}s)",
+            "Requesting that {peer} perform '{}' action targeting {}{using} | for client {} ({}s)",
             wanted.action,
             wanted.target,
-            context.client()
+            context.client(),
+            limit.as_secs()
         );
         context.output.log(Level::Notice, "request_peer_fencing", text);
         context.output.send(Some(peer), order.order());
-        self.delay = self.delay.min(0);
+        self.delay = self.delay.for_later_devices();
         let is_self_fencing = wanted.target == peer || wanted.device == Some(WATCHDOG_DEVICE);
         if !(is_self_fencing && self.wait_for_watchdog(Some(peer), context)) {
-            let until = context.now + duration(seconds);
+            let until = context.now + limit;
             self.delegate = Some(peer.to_owned());
             self.attempt = Some(Attempt::Ordered { peer: peer.to_owned(), device: order.device, until });
         }
     }
 
-    /// Returns the seconds that all attempts may take.
-    fn total_seconds(&self, peer: &str, wanted: &Requirement, times: &Times, fencing: &Fencing) -> i32 {
+    /// Returns the time that all attempts may take.
+    fn total_time(&self, peer: &str, wanted: &Requirement, times: &Times, fencing: &Fencing) -> Duration {
         let of_device = |(device, phase): (_, Phase)| {
             let wanted = Requirement {
                 device: Some(device),
@@ -472,18 +472,20 @@ impl ActiveOperation {
                 action: phase.action(&fencing.action),
                 target: wanted.target,
             };
-            self.offers.longest_seconds(&wanted, times)
+            self.offers.longest_time(&wanted, times)
         };
         times.limit(match &self.plan {
             Some(plan) => plan.remaining_devices(fencing).map(of_device).sum(),
-            None => self.offers.seconds_needed(peer, wanted, times),
+            None => self.offers.time_needed(peer, wanted, times),
         })
     }
 
-    /// Starts the total timeout with this number of seconds, and keeps it to be reported to clients.
-    fn set_total(&mut self, seconds: i32, context: &mut Context) {
-        self.total_until = Some(context.now + duration(seconds));
-        self.new_total = Some(seconds);
+    /// Starts the total timeout, and keeps it to be reported to clients.
+    fn set_total(&mut self, total: Duration, context: &mut Context) {
+        self.total_until = Some(context.now + total);
+        self.new_total = Some(total);
+
+        let seconds = total.as_secs();
         let Fencing { target, id, .. } = context.fencing;
         let unit = if context.cluster.release.has(Change::TotalTimeoutHasUnit) { "s" } else { "" };
         let text = format!(
@@ -501,8 +503,7 @@ impl ActiveOperation {
         let Some(time) = context.cluster.watchdog_time(target, action) else { return false };
         let until = context.now + time;
         if self.total_until.is_none_or(|total| total < until) {
-            let seconds = i32::try_from(time.as_millis().div_ceil(1000)).unwrap_or(i32::MAX);
-            self.set_total(seconds, context);
+            self.set_total(rounded_up(time), context);
         }
         let seconds = time.as_secs();
         let text = format!(

@@ -3,6 +3,7 @@
 use super::METADATA;
 use crate::{Action, Agent, AgentExit, ClientIdentity, Fencer, Now, RunId, Settings};
 use core_agents::{ExecStatus, Outcome, ProcessExit};
+use core_cib_model::values::FenceAction;
 use core_ipc::{ClientId, Flags};
 use core_messages::fencer::{
     Call, Device, FenceResult, Fencing, Level, Notification, Options, Report, Request, Target,
@@ -386,8 +387,9 @@ fn no_agent_starts_for_an_operation_that_has_failed() {
         cluster.metadata = metadata;
         let device = Device { id: "d".to_owned(), agent: "fence_x".to_owned(), ..Device::default() };
         cluster.send("n2", Request::AddDevice(device));
-        let (id, target, action) = ("op".to_owned(), "n3".to_owned(), "off".to_owned());
-        let fencing = Fencing { id, target: target.into(), action, timeout: 20, ..Fencing::default() };
+        let (id, target, action) = ("op".to_owned(), "n3".to_owned(), FenceAction::Off);
+        let fencing =
+            Fencing { id, target: target.into(), action, timeout: Some(Duration::from_secs(20)), ..Fencing::default() };
         cluster.with("n2", |fencer, now| fencer.receive_from_peer("n1", &fencing.order(), now));
         let run = cluster.processes.remove(0).run;
         before.into_iter().for_each(|(code, stdout)| cluster.ended("n2", run, Some(code), stdout));

@@ -6,6 +6,7 @@ mod notice;
 mod proxy;
 mod reply;
 mod request;
+mod time;
 
 pub use activation::Activation;
 pub use notice::{Event, ResultNotice, new_client, request_done, result, under_way, without_output};
@@ -18,6 +19,7 @@ pub use reply::{
     signed_on,
 };
 pub use request::{AlertRequest, Command, Execution, Registration, Request, registration};
+pub use time::{decode_time, decode_timeout, decode_timer, encode_time, encode_timeout, encode_timer};
 
 use crate::set_root_attributes;
 use core_types::{Change, Release};

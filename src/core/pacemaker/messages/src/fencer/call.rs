@@ -1,13 +1,14 @@
 //! Requests of clients.
 
-use super::device::LEVEL;
 use super::{
     ACTION, CLIENT_ID, CLIENT_NAME, COMMAND, DELAY, DEVICE, Device, Level, NAME, NOTIFY, OPERATION, ORIGIN, Operation,
     Options, REGISTER, TARGET, TIMEOUT, TYPE, command_with_data, find_element, find_with_attribute, owned_attribute,
 };
+use super::{Delay, device::LEVEL, encode_time};
 use crate::cib::Acknowledgement;
-use core_cib_model::values::NodeName;
+use core_cib_model::values::{FenceAction, NodeName};
 use core_xml::Document;
+use std::time::Duration;
 
 const TOLERANCE: &str = "st_tolerance";
 
@@ -105,6 +106,18 @@ pub enum Request {
 }
 
 impl Request {
+    /// Creates a request to fence or unfence a node, which no earlier success satisfies.
+    #[must_use]
+    pub fn fence(target: NodeName, action: &FenceAction, delay: Delay) -> Request {
+        Request::Fence { target, action: action.to_string(), tolerance: 0, delay: delay.to_seconds() }
+    }
+
+    /// Creates a request for an action of a device that has no target.
+    #[must_use]
+    pub fn execute(device: &str, action: &FenceAction) -> Request {
+        Request::Execute { device: device.to_owned(), action: action.to_string(), target: None }
+    }
+
     /// Returns the operation in messages.
     #[must_use]
     pub fn operation(&self) -> Operation {
@@ -175,7 +188,7 @@ impl Request {
                 element(DEVICE, Some("stonith_api_call"), &attributes)
             }
             Request::Query { target } => {
-                let attributes = [(TARGET, target.as_deref()), (ACTION, Some("off"))];
+                let attributes = [(TARGET, target.as_deref()), (ACTION, Some(FenceAction::Off.name()))];
                 element(DEVICE, Some("stonith_api_query"), &attributes)
             }
             Request::Fence { target, action, tolerance, delay } => {
@@ -195,6 +208,12 @@ impl Request {
 }
 
 impl Call {
+    /// Creates a call. The fencer only gets the whole seconds of its timeout.
+    #[must_use]
+    pub fn new(request: Request, options: Options, timeout: Duration) -> Call {
+        Call { request, options, timeout: encode_time(timeout) }
+    }
+
     /// Creates a call whose reply has the result.
     #[must_use]
     pub fn synchronous(request: Request) -> Call {

@@ -1,12 +1,13 @@
 //! Messages between fencers about fencing a node: the owner's query and its order to a delegate.
 
 use super::{
-    ACTION, CALL_ID, CLIENT_ID, CLIENT_NAME, CLIENT_NODE, COMMAND, DELAY, DEVICE, FENCING_ID, NAME, OPERATION, ORIGIN,
-    Operation, Options, REPLY, TARGET, TIMEOUT, TYPE, command, find_element, find_with_attribute, options_in,
-    owned_attribute,
+    ACTION, CALL_ID, CLIENT_ID, CLIENT_NAME, CLIENT_NODE, COMMAND, DELAY, DEVICE, Delay, FENCING_ID, NAME, OPERATION,
+    ORIGIN, Operation, Options, REPLY, TARGET, TIMEOUT, TYPE, command, decode_time, encode_time, find_element,
+    find_with_attribute, options_in, owned_attribute, timeout_in,
 };
-use core_cib_model::values::NodeName;
+use core_cib_model::values::{FenceAction, NodeName};
 use core_xml::{Document, Element};
+use std::time::Duration;
 
 /// Attribute with the id of the forwarding node's operation.
 const RELAYED_ID: &str = "st_remote_op_relay";
@@ -18,8 +19,8 @@ pub struct Fencing {
     pub id: String,
     /// Name of the node to fence.
     pub target: NodeName,
-    /// `off`, `reboot` or `on`.
-    pub action: String,
+    /// What the device is to do.
+    pub action: FenceAction,
     /// Name of the owner's node.
     pub origin: Option<NodeName>,
     /// Id of the client that wants it.
@@ -32,10 +33,10 @@ pub struct Fencing {
     pub call: i32,
     /// Options of the client's call.
     pub options: Options,
-    /// Timeout in seconds.
-    pub timeout: i32,
-    /// Requested delay in seconds; -1 means no delay at all.
-    pub delay: i32,
+    /// Timeout of each device that has none of its own; `None` if the client has set none.
+    pub timeout: Option<Duration>,
+    /// The requested delay.
+    pub delay: Delay,
     /// The device to use. Without one, the delegate chooses.
     pub device: Option<String>,
     /// Id of the operation that the target itself began and forwarded. This one replaces it.
@@ -50,11 +51,11 @@ impl Fencing {
         let attributes = [
             (FENCING_ID, Some(&*self.id)),
             (TARGET, Some(&*self.target)),
-            (ACTION, Some(&*self.action)),
+            (ACTION, Some(self.action.name())),
             (ORIGIN, self.origin.as_deref()),
             (CLIENT_ID, self.client.as_deref()),
             (CLIENT_NAME, self.client_name.as_deref()),
-            (TIMEOUT, Some(&*self.timeout.to_string())),
+            (TIMEOUT, Some(&*self.timeout.map_or(0, encode_time).to_string())),
             (RELAYED_ID, self.replaces.as_deref()),
         ];
         crate::set_root_attributes(&mut message, &attributes);
@@ -72,7 +73,7 @@ impl Fencing {
     #[must_use]
     pub fn order(&self) -> Document {
         let mut message = self.message(Operation::Fence);
-        let delay = self.delay.to_string();
+        let delay = self.delay.to_seconds().to_string();
         crate::set_root_attributes(&mut message, &[(DELAY, Some(&*delay)), (DEVICE, self.device.as_deref())]);
         message
     }
@@ -108,15 +109,15 @@ impl Fencing {
         Some(Fencing {
             id: owned_attribute(message, node, FENCING_ID).unwrap_or_default(),
             target: owned_attribute(message, node, TARGET).unwrap_or_default().into(),
-            action: owned_attribute(message, node, ACTION)?,
+            action: FenceAction::of(message.attribute(node, ACTION)?),
             origin: owned_attribute(message, node, ORIGIN).map(NodeName::from),
             client: owned_attribute(message, root, CLIENT_ID),
             client_name: owned_attribute(message, root, CLIENT_NAME),
             client_node: owned_attribute(message, root, CLIENT_NODE),
             call: number(CALL_ID),
             options: options_in(message),
-            timeout: number(TIMEOUT),
-            delay: number(DELAY),
+            timeout: timeout_in(message),
+            delay: Delay::from_seconds(number(DELAY)),
             device: owned_attribute(message, node, DEVICE),
             replaces: owned_attribute(message, root, if is_forwarded { FENCING_ID } else { RELAYED_ID }),
         })
@@ -149,25 +150,25 @@ pub fn poke() -> Document {
     message
 }
 
-/// Creates the message to another node about its client's call: the fencers allow this number of seconds for it.
+/// Creates the message to another node about its client's call: the fencers allow this time for it.
 #[must_use]
-pub fn timeout_update(fencing: &Fencing, seconds: i32) -> Document {
+pub fn timeout_update(fencing: &Fencing, timeout: Duration) -> Document {
     let mut message = command(Operation::TimeoutUpdate, &fencing.id, fencing.call, Options::empty());
     let attributes = [
         (FENCING_ID, Some(&*fencing.id)),
         (CLIENT_ID, fencing.client.as_deref()),
-        (TIMEOUT, Some(&*seconds.to_string())),
+        (TIMEOUT, Some(&*encode_time(timeout).to_string())),
     ];
     crate::set_root_attributes(&mut message, &attributes);
     message
 }
 
-/// Returns the client's id, the number of its call and the number of seconds in a [`timeout_update`].
+/// Returns the client's id, the number of its call and the time in a [`timeout_update`].
 #[must_use]
-pub fn updated_timeout(message: &Document) -> Option<(&str, i32, i32)> {
+pub fn updated_timeout(message: &Document) -> Option<(&str, i32, Duration)> {
     let root = message.root();
     let number = |name| message.integer(root, name);
-    Some((message.attribute(root, CLIENT_ID)?, number(CALL_ID)?, number(TIMEOUT)?))
+    Some((message.attribute(root, CLIENT_ID)?, number(CALL_ID)?, decode_time(number(TIMEOUT)?)))
 }
 
 /// Returns the id and name in a request to forget a node (`crm_node --remove`). Returns `None` for other messages.
@@ -189,22 +190,22 @@ mod tests {
         let fencing = Fencing {
             id: "i".into(),
             target: "n1".into(),
-            action: "reboot".into(),
+            action: FenceAction::Reboot,
             origin: Some("n2".into()),
             client: Some("c".into()),
             client_name: Some("stonith_admin".into()),
             client_node: None,
             call: 2,
             options: Options::TOPOLOGY,
-            timeout: 20,
-            delay: -1,
+            timeout: Some(Duration::from_secs(20)),
+            delay: Delay::Disabled,
             device: Some("f".into()),
             replaces: Some("j".into()),
         };
         assert_eq!(Fencing::of(&fencing.order()).as_ref(), Some(&fencing));
-        let update = timeout_update(&fencing, 30);
-        assert_eq!(updated_timeout(&update), Some(("c", 2, 30)));
-        let query = Fencing { delay: 0, device: None, ..fencing };
+        let update = timeout_update(&fencing, Duration::from_secs(30));
+        assert_eq!(updated_timeout(&update), Some(("c", 2, Duration::from_secs(30))));
+        let query = Fencing { delay: Delay::OfDevices, device: None, ..fencing };
         assert_eq!(Fencing::of(&query.query()).as_ref(), Some(&query));
         let read = Fencing::of(&query.forwarded()).expect("a forwarded request");
         assert_eq!(read.replaces.as_deref(), Some("i"));

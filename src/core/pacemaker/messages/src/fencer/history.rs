@@ -5,7 +5,7 @@ use super::{
     ORIGIN, Operation, Options, SUBTYPE, State, TARGET, TYPE, code, find_element, owned_attribute,
 };
 use core_agents::{ExecStatus, Outcome};
-use core_cib_model::values::NodeName;
+use core_cib_model::values::{FenceAction, NodeName};
 use core_xml::{Document, Element};
 
 const LIST: &str = "st_history";
@@ -39,6 +39,12 @@ pub struct HistoryEntry {
 }
 
 impl HistoryEntry {
+    /// Returns whether the target was to be turned on.
+    #[must_use]
+    pub fn is_unfencing(&self) -> bool {
+        FenceAction::of(&self.action).is_unfencing()
+    }
+
     /// Appends an element with this entry and its result to `list`.
     fn write(&self, message: &mut Document, list: Element) {
         let node = message.append_element(list, ENTRY);

@@ -3,6 +3,9 @@
 //! Clients send a [`Call`]. Fencers send each other queries and orders ([`Fencing`]), [`Offers`], [`Report`]s and their
 //! [`HistoryEntry`]s. Readers look for an attribute anywhere in a message, as the reference does: what contains it does not
 //! matter.
+//!
+//! [`Call`], [`Request`], [`ActionSettings`], [`Details`] and [`HistoryEntry`] are also the public types of `pacemaker-client`, and their
+//! fields are what a message has: names, seconds, 0 and -1. The daemons use their methods, which convert those.
 
 mod call;
 mod device;
@@ -12,6 +15,7 @@ mod notification;
 mod offer;
 mod report;
 mod result;
+mod time;
 mod words;
 
 pub use call::{ACK, Call, NACK, Request, client_id, registration, subscription, welcome};
@@ -27,10 +31,12 @@ pub use notification::{
 pub use offer::{ActionSettings, Offer, Offers, Supports};
 pub use report::{Report, reply_to};
 pub use result::{FenceResult, code, errno, without_output};
+pub use time::{Delay, decode_time, decode_timeout, encode_time};
 pub use words::{Wording, sort_history};
 
 use bitflags::bitflags;
 use core_xml::{Document, Element};
+use std::time::Duration;
 
 /// Name of the fencer's socket and CPG group, and type of its messages.
 pub const NAME: &str = "stonith-ng";
@@ -210,10 +216,10 @@ pub fn options_in(message: &Document) -> Options {
     Options::from_bits_retain(message.integer(message.root(), CALL_OPTIONS).unwrap_or(0))
 }
 
-/// Returns the timeout of the call in a message in seconds; 0 if it has none.
+/// Returns the timeout of the call in a message; `None` if it has none.
 #[must_use]
-pub fn timeout_in(message: &Document) -> i32 {
-    message.integer(message.root(), TIMEOUT).unwrap_or(0)
+pub fn timeout_in(message: &Document) -> Option<Duration> {
+    decode_timeout(message.integer(message.root(), TIMEOUT)?)
 }
 
 /// Returns the number of the call that a message belongs to.

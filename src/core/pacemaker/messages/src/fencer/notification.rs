@@ -2,9 +2,9 @@
 
 use super::{
     ACTION, CALL_DATA, CALL_ID, CLIENT_NAME, DELEGATE, DEVICE, FENCING_ID, FenceResult, NOTIFY, OPERATION, ORIGIN,
-    Report, SUBTYPE, TARGET, TIMEOUT, TYPE, find_element, owned_attribute,
+    Report, SUBTYPE, TARGET, TIMEOUT, TYPE, decode_time, encode_time, find_element, owned_attribute,
 };
-use core_cib_model::values::NodeName;
+use core_cib_model::values::{FenceAction, NodeName};
 use core_xml::Document;
 use std::time::Duration;
 
@@ -107,11 +107,11 @@ pub fn duration_in(message: &Document) -> Option<Duration> {
     message.attribute(message.root(), DURATION)?.parse().ok().map(Duration::from_millis)
 }
 
-/// Creates the message to a client about its call: the fencers allow this number of seconds for it.
+/// Creates the message to a client about its call: the fencers allow this time for it.
 #[must_use]
-pub fn total_timeout(call: i32, seconds: i32) -> Document {
+pub fn total_timeout(call: i32, timeout: Duration) -> Document {
     let mut message = Document::new(TOTAL_TIMEOUT);
-    let (call, seconds) = (call.to_string(), seconds.to_string());
+    let (call, seconds) = (call.to_string(), encode_time(timeout).to_string());
     crate::set_root_attributes(
         &mut message,
         &[(TYPE, Some(TOTAL_TIMEOUT)), (CALL_ID, Some(&call)), (TIMEOUT, Some(&seconds))],
@@ -124,8 +124,8 @@ pub fn total_timeout(call: i32, seconds: i32) -> Document {
 pub enum Notification {
     /// The result of the call with this number.
     Result(i32, FenceResult),
-    /// The call with this number can take this number of seconds.
-    Timeout(i32, i32),
+    /// The call with this number can take this long.
+    Timeout(i32, Duration),
     /// An event with this name.
     Event(String, Box<Details>),
 }
@@ -156,6 +156,12 @@ pub struct Details {
 }
 
 impl Details {
+    /// Returns whether a node was to be turned on.
+    #[must_use]
+    pub fn is_unfencing(&self) -> bool {
+        self.action.as_deref().is_some_and(|action| FenceAction::of(action).is_unfencing())
+    }
+
     /// Returns details that only consist of a result.
     #[must_use]
     pub fn new(result: FenceResult) -> Details {
@@ -182,7 +188,7 @@ impl Notification {
         let number = |name| message.integer(root, name);
         match message.attribute(root, TYPE)? {
             super::NAME => Some(Notification::Result(number(CALL_ID)?, FenceResult::of(message, root))),
-            TOTAL_TIMEOUT => Some(Notification::Timeout(number(CALL_ID)?, number(TIMEOUT)?)),
+            TOTAL_TIMEOUT => Some(Notification::Timeout(number(CALL_ID)?, decode_time(number(TIMEOUT)?))),
             NOTIFY => {
                 let name = owned_attribute(message, root, SUBTYPE)?;
                 let data = find_element(message, &name);

@@ -1,11 +1,14 @@
 //! Answers to a query: the devices of one fencer that can fence a target.
 
-use super::{ACTION, CALL_DATA, DEVICE, FENCING_ID, FenceResult, TARGET, find_with_attribute, owned_attribute};
+use super::{
+    ACTION, CALL_DATA, DEVICE, FENCING_ID, FenceResult, TARGET, decode_time, decode_timeout, encode_time,
+    find_with_attribute, owned_attribute,
+};
 use bitflags::bitflags;
 use core_cib_model::values::append_pairs;
 use core_types::{Change, Release};
 use core_xml::{Document, Element};
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 const COUNT: &str = "st-available-devices";
 const VERIFIED: &str = "st_monitor_verified";
@@ -84,6 +87,29 @@ pub struct ActionSettings {
 }
 
 impl ActionSettings {
+    /// Creates the settings of an action that is neither required nor disallowed.
+    #[must_use]
+    pub fn with_times(timeout: Option<Duration>, delay_base: Duration, delay_max: Duration) -> ActionSettings {
+        ActionSettings {
+            timeout: timeout.map_or(0, encode_time),
+            delay_base: encode_time(delay_base),
+            delay_max: encode_time(delay_max),
+            ..ActionSettings::default()
+        }
+    }
+
+    /// Returns the action's own timeout, if it has one.
+    #[must_use]
+    pub fn own_timeout(&self) -> Option<Duration> {
+        decode_timeout(self.timeout)
+    }
+
+    /// Returns the longest time for which the device may wait before the action.
+    #[must_use]
+    pub fn longest_delay(&self) -> Duration {
+        decode_time(self.delay_base.max(self.delay_max))
+    }
+
     /// Sets `required`, `disallowed`, the timeout and both delays as attributes of an element. Leaves out flags that
     /// are false and numbers that are not positive.
     fn write(&self, message: &mut Document, node: Element) {

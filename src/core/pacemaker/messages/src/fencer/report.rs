@@ -5,7 +5,7 @@ use super::{
     FenceResult, Fencing, MERGED, NAME, NOTIFY, OPERATION, ORIGIN, Operation, REPLY, SUBTYPE, State, TARGET, TYPE,
     owned_attribute,
 };
-use core_cib_model::values::NodeName;
+use core_cib_model::values::{FenceAction, NodeName};
 use core_xml::Document;
 
 /// Creates the reply to a request: the result, and the attributes by which the requester recognizes its call.
@@ -95,7 +95,7 @@ impl Report {
         let attributes = [
             ("state", Some(&*(state as i32).to_string())),
             (TARGET, Some(&*fencing.target)),
-            (ACTION, Some(&*fencing.action)),
+            (ACTION, Some(fencing.action.name())),
             (DELEGATE, self.delegate.as_deref()),
             (FENCING_ID, Some(&*fencing.id)),
             (ORIGIN, fencing.origin.as_deref()),
@@ -117,7 +117,7 @@ impl Report {
             fencing: Fencing {
                 id: attribute(FENCING_ID)?,
                 target: attribute(TARGET).unwrap_or_default().into(),
-                action: attribute(ACTION).unwrap_or_default(),
+                action: message.attribute(node, ACTION).map_or_default(FenceAction::of),
                 origin: attribute(ORIGIN).map(NodeName::from),
                 client: attribute(CLIENT_ID),
                 client_name: attribute(CLIENT_NAME),
@@ -143,7 +143,7 @@ mod tests {
         let fencing = Fencing {
             id: "i".into(),
             target: "n1".into(),
-            action: "off".into(),
+            action: FenceAction::Off,
             origin: Some("n2".into()),
             client: Some("c".into()),
             client_name: Some("stonith_admin".into()),
@@ -160,7 +160,7 @@ mod tests {
         let mut attempt = Report { delegate: None, is_final: false, ..end };
         attempt.fencing.device = Some("f".into());
         let read = Report::of(&attempt.attempt()).expect("a result");
-        attempt.fencing.action = "st_fence".to_owned();
+        attempt.fencing.action = FenceAction::of("st_fence");
         assert_eq!(read, attempt);
     }
 }

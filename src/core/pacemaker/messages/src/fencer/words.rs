@@ -2,6 +2,7 @@
 
 use super::{Details, HistoryEntry, State};
 use core_agents::ExecStatus;
+use core_cib_model::values::FenceAction;
 use std::cmp::Reverse;
 
 /// How an entry of the history is described.
@@ -57,11 +58,11 @@ impl HistoryEntry {
     /// Describes the entry in one line.
     #[must_use]
     pub fn describe(&self, wording: Wording<'_>) -> String {
-        let action = match self.action.as_str() {
-            "" => "fencing",
-            "on" => "unfencing",
-            "off" => "turning off",
-            action => action,
+        let action = match FenceAction::of(&self.action) {
+            _ if self.action.is_empty() => "fencing",
+            FenceAction::On => "unfencing",
+            FenceAction::Off => "turning off",
+            _ => &self.action,
         };
         let (state, reason, later) = match self.state {
             State::Failed => ("failed", self.result.outcome.reason.as_deref(), wording.later),

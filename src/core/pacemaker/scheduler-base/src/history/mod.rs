@@ -9,7 +9,7 @@ pub use agent::AgentMetadata;
 use core_agents::{ExecStatus, has_failed, ocf};
 use core_cib_model::status::{OperationEntry, ResourceHistory, names};
 use core_messages::controller::TransitionKey;
-use core_status::{digested_parameters, operation_key, parameters_digest};
+use core_status::{Task, digested_parameters, operation_key, parameters_digest};
 use core_xml::{Document, Element, Escapes};
 use std::collections::BTreeMap;
 
@@ -40,7 +40,7 @@ pub struct Record<'a> {
     /// The resource's name in the history.
     pub rsc: &'a str,
     /// What was done.
-    pub task: &'a str,
+    pub task: &'a Task,
     /// Interval in milliseconds.
     pub interval: u32,
     /// Whether and how the operation ended.
@@ -81,16 +81,16 @@ impl Record<'_> {
     pub fn write(&self, cib: &mut Document, history: Element) {
         // an agent that reloaded its parameters is as good as started
         let task = match self.task {
-            "reload" | "reload-agent" if self.status == ExecStatus::Done => "start",
-            "reload" | "reload-agent" => "monitor",
+            Task::Reload | Task::ReloadAgent if self.status == ExecStatus::Done => &Task::Start,
+            Task::Reload | Task::ReloadAgent => &Task::Monitor,
             task => task,
         };
-        let key = operation_key(self.rsc, task, self.interval);
+        let key = operation_key(self.rsc, task.name(), self.interval);
         let last = operation_key(self.rsc, "last", 0);
         let failure = operation_key(self.rsc, "last_failure", 0);
         let entry = |id: String| Entry { record: self, task, key: &key, id };
         match task {
-            "notify" => {
+            Task::Notify => {
                 let when = self.parameter("CRM_meta_notify_type").unwrap_or_default();
                 let about = self.parameter("CRM_meta_notify_operation").unwrap_or_default();
                 // failed notifications have no consequences
@@ -101,7 +101,7 @@ impl Record<'_> {
                 Entry { record: &record, task, key: &key, id }.write(cib, history, "");
             }
             // the next transition needs both ends of a migration
-            "migrate_to" | "migrate_from" => entry(key.clone()).write(cib, history, ""),
+            Task::MigrateTo | Task::MigrateFrom => entry(key.clone()).write(cib, history, ""),
             // a failed reload leaves the last result, which has the resource's role
             _ if self.has_failed() && self.interval == 0 && task == self.task => {
                 // what the agent says about its parameters is in one of the two entries
@@ -120,7 +120,7 @@ impl Record<'_> {
 /// An element of the history.
 struct Entry<'a> {
     record: &'a Record<'a>,
-    task: &'a str,
+    task: &'a Task,
     key: &'a str,
     id: String,
 }
@@ -149,7 +149,7 @@ impl Entry<'_> {
         for (name, value) in [
             ("id", self.id.as_str()),
             (names::OPERATION_KEY, self.key),
-            (names::OPERATION, self.task),
+            (names::OPERATION, self.task.name()),
             (names::DEBUG_ORIGIN, record.origin),
             ("crm_feature_set", requester.or(dc).unwrap_or(&oldest)),
             (names::TRANSITION_KEY, &transition),
@@ -168,7 +168,7 @@ impl Entry<'_> {
                 cib.set_attribute(entry, name, value);
             }
         }
-        if matches!(self.task, "migrate_to" | "migrate_from") {
+        if matches!(self.task, Task::MigrateTo | Task::MigrateFrom) {
             for name in [names::MIGRATE_SOURCE, names::MIGRATE_TARGET] {
                 if let Some(node) = record.parameter(&format!("CRM_meta_{name}")) {
                     cib.set_attribute(entry, name, node);
@@ -192,7 +192,7 @@ impl Entry<'_> {
 mod tests {
     use super::*;
 
-    fn record(task: &str, interval: u32, code: i32) -> Record<'_> {
+    fn record(task: &Task, interval: u32, code: i32) -> Record<'_> {
         Record {
             rsc: "web",
             task,
@@ -214,7 +214,7 @@ mod tests {
         let mut cib = Document::new("lrm_resource");
         for (task, interval, code) in records {
             let history = cib.root();
-            record(task, *interval, *code).write(&mut cib, history);
+            record(&Task::of(task), *interval, *code).write(&mut cib, history);
         }
         cib.elements(cib.root()).filter_map(|entry| cib.id(entry).map(str::to_owned)).collect()
     }
@@ -246,7 +246,7 @@ mod tests {
         let parameters = parameters.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
         let digest = |dc_feature_set| {
             let run = Run { transition: None, dc_feature_set, execution: 0, queue: 0, agent: None };
-            let record = Record { parameters: Some(&parameters), run: Some(run), ..record("start", 0, 0) };
+            let record = Record { parameters: Some(&parameters), run: Some(run), ..record(&Task::Start, 0, 0) };
             let mut cib = Document::new("lrm_resource");
             let history = cib.root();
             record.write(&mut cib, history);

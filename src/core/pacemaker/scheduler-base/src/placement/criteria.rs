@@ -120,9 +120,10 @@ pub fn banned_by_threshold(status: &mut Status, rsc: RscId, node: NodeIndex) -> 
     }
 
     // A fail count can outlive its history, whose entries otherwise announce the expiry.
-    let timeout = status[rsc].failure_timeout;
-    if timeout > 0 && status.has(Change::UncountedFailuresExpire) {
-        status.recheck.add(failures.last.saturating_add(timeout).saturating_add(1));
+    if let Some(timeout) = status[rsc].failure_timeout
+        && status.has(Change::UncountedFailuresExpire)
+    {
+        status.recheck.add(failures.last.saturating_add_unsigned(timeout.as_secs() + 1));
     }
 
     status.note(Level::Warning, "pcmk__threshold_reached", |status| {
@@ -188,8 +189,8 @@ fn lock_to_node(status: &mut Status, rsc: RscId) {
         _ => {}
     }
     let Some((locked, time)) = status[rsc].lock else { return };
-    if status.options.shutdown_lock_limit > 0 {
-        status.recheck.add(time.saturating_add(status.options.shutdown_lock_limit).saturating_add(1));
+    if let Some(limit) = status.options.shutdown_lock_limit {
+        status.recheck.add(time.saturating_add_unsigned(limit.as_secs() + 1));
     }
     for node in status.nodes.to_vec() {
         if status[node].name != status[locked].name {

@@ -2,8 +2,10 @@
 
 use crate::placement::{Criterion, Target, resolve, sets_of};
 use core_cib_model::{
+    meta,
+    options::{NODE_HEALTH_BASE, NODE_HEALTH_STRATEGY},
     rules::{Context, Location as RuleLocation, expand_captures, referenced},
-    values::{INFINITY, Pattern, PatternError, add_scores, is_true},
+    values::{INFINITY, Pattern, PatternError, add_scores},
 };
 use core_status::{Discovery, Entry, HealthStrategy, Kind, NodeIndex, Role, RscId, Scores, Status};
 use core_types::{Change, Level};
@@ -85,9 +87,11 @@ impl Locations {
         if strategy == HealthStrategy::None {
             return;
         }
-        let base = status.options.text("node-health-base").filter(|_| strategy == HealthStrategy::Progressive);
-        let base = base.map_or(0, |score| status.options.score(score));
-        let name = status.options.text("node-health-strategy").unwrap_or_default().to_owned();
+
+        let options = &status.options.all;
+        let base = if strategy == HealthStrategy::Progressive { options.get(NODE_HEALTH_BASE) } else { 0 };
+        let name = options.spelling(NODE_HEALTH_STRATEGY).to_owned();
+
         for node in status.nodes.to_vec() {
             let attributes = status[node].attributes.iter().filter(|(name, _)| name.starts_with("#health"));
             let health = attributes.fold(base, |sum, (_, value)| add_scores(status.options.score(value), sum));
@@ -99,7 +103,7 @@ impl Locations {
             });
 
             for rsc in status.resources.outermost().to_vec() {
-                let is_spared = status.resources.meta(rsc, "allow-unhealthy-nodes").is_some_and(is_true);
+                let is_spared = status.resources.meta(rsc, meta::ALLOW_UNHEALTHY_NODES);
                 if health > 0 || !is_spared {
                     let location = Location {
                         id: name.clone(),

@@ -3,7 +3,7 @@
 
 use super::{notify::Notifications, primitive};
 use crate::{Action, ActionFlags, ActionId, Draft, OrderFlags, assign::sort_by_number};
-use core_cib_model::values::{INFINITY, is_true};
+use core_cib_model::{meta, values::INFINITY};
 use core_status::{Kind, RscFlags, RscId, Task};
 use core_types::Change;
 
@@ -28,7 +28,7 @@ struct Collective<'a> {
 impl Collective<'_> {
     fn create_group(&mut self) {
         self.create_parts(self.draft.status[self.rsc].children.clone());
-        let is_promotable = self.draft.status.resources.meta(self.rsc, "promotable").is_some_and(is_true);
+        let is_promotable = self.draft.status.resources.meta(self.rsc, meta::PROMOTABLE);
         for task in [Task::Start, Task::Stop, Task::Demote, Task::Promote] {
             if is_promotable || !task.is_role_change() {
                 self.create_span(task, false).into_iter().for_each(|action| self.draft[action].make_pseudo());

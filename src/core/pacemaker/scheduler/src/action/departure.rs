@@ -5,6 +5,7 @@
 
 use super::{fence::require_fencing, notify::notify_after_fencing};
 use crate::{ActionFlags, ActionId, Draft, Key, OrderFlags};
+use core_cib_model::values::FenceAction;
 use core_status::{NodeIndex, RscFlags, RscId, StartRequirement, Status, Task};
 use core_types::Level;
 
@@ -123,7 +124,7 @@ fn reset_guest(draft: &mut Draft, node: NodeIndex) {
     let newest = |rsc: Option<RscId>, task| draft.actions.newest(rsc?, &task, None);
     let container = draft.status.guest_container(node);
     let (stop, disconnection) = (newest(container, Task::Stop), newest(draft.status[node].connection, Task::Stop));
-    let method = if newest(container, Task::Start).is_some() { "reboot" } else { "off" };
+    let method = if newest(container, Task::Start).is_some() { FenceAction::Reboot } else { FenceAction::Off };
     let fence = require_fencing(draft, node, Some(method), Some("guest is unclean".into()));
     draft[fence].make_pseudo();
     let cause = match stop {

@@ -1,7 +1,11 @@
 //! The actions that fence and unfence a node. They are optional until something requires them.
 
+use super::item::FENCE_ACTION;
 use crate::{ActionId, Draft, OrderFlags};
-use core_cib_model::{status::names, values::INFINITY};
+use core_cib_model::{
+    status::names,
+    values::{FenceAction, INFINITY},
+};
 use core_messages::departure::Departure;
 use core_status::{
     Basis, Digest, Digests, IF_UNREACHABLE, NodeIndex, NodeKind, RscFlags, RscId, Status, Task, Unsettled,
@@ -9,13 +13,12 @@ use core_status::{
 use std::borrow::Cow;
 
 const DELAY: &str = "priority-fencing-delay";
-const UNFENCE: &str = "on";
 
 /// Returns the action that fences a node, or creates it. `method` defaults to `stonith-action`. A new one is required if the
 /// parameters of unfencing devices have changed.
-pub(crate) fn fencing_of(draft: &mut Draft, node: NodeIndex, method: Option<&str>) -> ActionId {
-    let method = method.unwrap_or(&draft.status.options.fence_action).to_owned();
-    let is_last_resort = method == UNFENCE && draft.status[node].remote.may_be_cut_off;
+pub(crate) fn fencing_of(draft: &mut Draft, node: NodeIndex, method: Option<FenceAction>) -> ActionId {
+    let method = method.unwrap_or_else(|| draft.status.options.fence_action.clone());
+    let is_last_resort = method == FenceAction::On && draft.status[node].remote.may_be_cut_off;
     let (name, id) = (draft.status[node].name.clone(), draft.status[node].id.clone());
     let key = format!("stonith-{name}-{method}");
     if let Some(known) = draft.actions.of_cluster(&key) {
@@ -25,7 +28,7 @@ pub(crate) fn fencing_of(draft: &mut Draft, node: NodeIndex, method: Option<&str
         return known;
     }
     let fence = draft.actions.ensure_for_cluster(&key, Task::Fence, Some(node));
-    for (name, value) in [(names::ON_NODE, name), ("on_node_uuid", id), ("stonith_action", method)] {
+    for (name, value) in [(names::ON_NODE, name), ("on_node_uuid", id), (FENCE_ACTION, method.to_string())] {
         draft[fence].add_meta(name, value);
     }
     if is_last_resort {
@@ -41,14 +44,14 @@ pub(crate) fn fencing_of(draft: &mut Draft, node: NodeIndex, method: Option<&str
 
 /// Returns the action that unfences a node, or creates it.
 pub(crate) fn unfencing_of(draft: &mut Draft, node: NodeIndex) -> ActionId {
-    fencing_of(draft, node, Some(UNFENCE))
+    fencing_of(draft, node, Some(FenceAction::On))
 }
 
 /// Records why a node is unclean, in case that it will be fenced. `has_delay` applies `priority-fencing-delay`.
 pub(crate) fn prepare_fencing(draft: &mut Draft, node: NodeIndex, reason: String, has_delay: bool) {
     let fence = fencing_of(draft, node, None);
     draft[fence].add_reason(reason);
-    if has_delay && draft.status.options.priority_fencing_delay > 0 {
+    if has_delay && draft.status.options.priority_fencing_delay.is_some() {
         set_delay(draft, fence, node);
     }
 }
@@ -57,7 +60,7 @@ pub(crate) fn prepare_fencing(draft: &mut Draft, node: NodeIndex, reason: String
 pub(super) fn require_fencing(
     draft: &mut Draft,
     node: NodeIndex,
-    method: Option<&str>,
+    method: Option<FenceAction>,
     reason: Option<Cow<'static, str>>,
 ) -> ActionId {
     let fence = fencing_of(draft, node, method);
@@ -79,8 +82,8 @@ fn set_delay(draft: &mut Draft, fence: ActionId, node: NodeIndex) {
     let is_most_important = members().all(|member| member.priority <= target.priority)
         && members().any(|member| member.priority < target.priority);
     let is_delayed = target.kind == NodeKind::Member && !target.online && !has_majority && is_most_important;
-    let delay = if is_delayed { status.options.priority_fencing_delay } else { 0 };
-    draft[fence].set_meta(DELAY, delay.to_string());
+    let delay = if is_delayed { status.options.priority_fencing_delay } else { None };
+    draft[fence].set_meta(DELAY, delay.unwrap_or_default().as_secs().to_string());
 }
 
 /// Adds the digests of all unfencing devices to a fence action. Returns whether parameters that are not private changed since
@@ -137,7 +140,7 @@ pub(super) fn unfence_for_device(draft: &mut Draft, rsc: RscId, node: NodeIndex,
         false => status[rsc].allowed.nodes().filter(|node| can_unfence(status, *node)).collect(),
     };
     for node in nodes {
-        require_fencing(draft, node, Some(UNFENCE), Some(reason.into()));
+        require_fencing(draft, node, Some(FenceAction::On), Some(reason.into()));
     }
 }
 
@@ -171,6 +174,6 @@ pub(super) fn order_after_unfencing(
 
     if is_due && !is_withheld {
         let reason = format!("required by {} {}", draft.status[rsc].id, draft[action].task);
-        require_fencing(draft, node, Some(UNFENCE), Some(reason.into()));
+        require_fencing(draft, node, Some(FenceAction::On), Some(reason.into()));
     }
 }

@@ -2,9 +2,13 @@
 
 use crate::ActionId;
 use bitflags::bitflags;
+use core_cib_model::values::FenceAction;
 use core_status::{NodeIndex, RscId, Runnability, StartRequirement, Status, Task, operation_key};
 use core_xml::Element;
 use std::borrow::Cow;
+
+/// The meta-attribute with the action of a fence device.
+pub(super) const FENCE_ACTION: &str = "stonith_action";
 
 bitflags! {
     /// The state of an action.
@@ -201,6 +205,11 @@ impl Action {
     /// Returns the operation key, such as `web_start_0`.
     pub(crate) fn key_text(&self, status: &Status) -> String {
         self.key.text(self.rsc.map_or("", |rsc| &status[rsc].id))
+    }
+
+    /// Returns what a fence device is to do; `None` if this is no fencing or unfencing.
+    pub(crate) fn fence_action(&self) -> Option<FenceAction> {
+        self.meta(FENCE_ACTION).map(FenceAction::of)
     }
 
     /// Sets a meta-attribute.

@@ -191,7 +191,7 @@ fn variables(draft: &Draft, clone: RscId) -> Vec<(String, String)> {
     add("inactive_resource".to_owned(), inactive.iter().map(|(rsc, _)| status[*rsc].id.as_str()).collect());
     add("available_uname".to_owned(), draft.allowed_nodes(clone).into_iter().map(name_of).collect());
     add("all_uname".to_owned(), status.nodes.ids().map(name_of).collect());
-    if status.resources.meta(clone, "container-attribute-target") == Some("host") {
+    if status.resources.meta_text(clone, "container-attribute-target") == Some("host") {
         let host =
             |node| status.guest_container(node).and_then(|container| status.current_node(container)).unwrap_or(node);
         add("all_hosts".to_owned(), status.nodes.ids().map(host).map(name_of).collect());

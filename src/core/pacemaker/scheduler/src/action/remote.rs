@@ -26,7 +26,7 @@ impl Connection {
         let will_run = resource.next_role != Role::Stopped && resource.assigned.is_some();
         let is_half_moved = resource.running_on.len() > 1 && resource.partial_migration.is_some();
         let will_be_retried = resource.next_role == Role::Stopped
-            && resource.reconnect_interval > 0
+            && resource.reconnect_interval.is_some()
             && status[node].remote.was_fenced
             && !status[node].requests_shutdown();
         match (will_run, status.current_node(connection).map(|host| &status[host])) {
@@ -176,7 +176,11 @@ fn order_on_guest(draft: &mut Draft, action: ActionId, node: NodeIndex, connecti
     let timing = match purpose {
         Purpose::Leave | Purpose::Demote if has_failed => Timing::Any,
         Purpose::Leave | Purpose::Demote => Timing::BeforeStop(OrderFlags::empty()),
-        Purpose::Recur if matches!(draft[action].task, Task::Cancel | Task::Reload | Task::Other(_)) => Timing::Any,
+        Purpose::Recur
+            if matches!(draft[action].task, Task::Cancel | Task::Reload | Task::Validate | Task::Other(_)) =>
+        {
+            Timing::Any
+        }
         Purpose::Recur => Timing::AFTER_EACH,
         Purpose::Activate | Purpose::Probe | Purpose::Other => Timing::AFTER,
     };

@@ -4,8 +4,11 @@
 
 use super::{Assignments, Placing, has_usable_node};
 use crate::{Colocation, ColocationId, constraint::Place};
-use core_cib_model::values::{INFINITY, add_scores, is_true};
-use core_status::{Entry, Kind, NodeIndex, Role, RscFlags, RscId, Status, parse_at_least};
+use core_cib_model::{
+    meta,
+    values::{INFINITY, add_scores},
+};
+use core_status::{Entry, Kind, NodeIndex, Role, RscFlags, RscId, Status};
 use core_types::Change;
 
 /// Applies a colocation to its dependent, or to a member or instance that has taken it over.
@@ -53,11 +56,9 @@ pub(super) fn decides_node(
 
 /// Returns how many instances of a clone or bundle can run on a node.
 fn copies_per_node(status: &Status, rsc: RscId) -> u32 {
-    let configured =
-        || status.resources.meta(rsc, "clone-node-max").map(|text| parse_at_least(Some(text), 0).unsigned_abs());
     match &status[rsc].kind {
         Kind::Bundle(bundle) => bundle.per_host,
-        Kind::Clone(_) => configured().unwrap_or(1),
+        Kind::Clone(_) => status.resources.meta(rsc, meta::CLONE_NODE_MAX).unwrap_or(1),
         Kind::Primitive | Kind::Group(_) => 1,
     }
 }
@@ -133,7 +134,7 @@ impl Follower<'_> {
         let (status, colocation) = (&*self.status, self.colocation);
         let names_role = status[clone].is(RscFlags::PROMOTABLE) && colocation.primary_role != Role::Unknown;
         let is_interleaved = status[colocation.dependent].has_instances()
-            && status.resources.meta(colocation.dependent, "interleave").is_some_and(is_true)
+            && status.resources.meta(colocation.dependent, meta::INTERLEAVE)
             && copies_per_node(status, colocation.dependent) == copies_per_node(status, colocation.primary);
         if names_role && self.assignments.is_open(dependent) {
             self.follow_role(dependent, clone);

@@ -2,7 +2,10 @@
 
 use super::{Cause, Part, Trace};
 use crate::{Action, ActionFlags, ColocationId, Colocations, Draft, Reason, summary::reason_of};
-use core_cib_model::values::{INFINITY, add_scores, format_score};
+use core_cib_model::{
+    options::NODE_HEALTH_STRATEGY,
+    values::{INFINITY, add_scores, format_score},
+};
 use core_scheduler_base::placement::{Locations, constraint_id};
 use core_status::{Markup, NodeIndex, Outline, Role, RscId, Task};
 
@@ -281,7 +284,7 @@ impl Explainer<'_> {
         let status = &self.draft.status;
         // the cluster adds constraints for the members of sets, too
         let is_of_health =
-            status.input.cib.with_id(id).is_empty() && status.options.text("node-health-strategy") == Some(id);
+            status.input.cib.with_id(id).is_empty() && status.options.all.spelling(NODE_HEALTH_STRATEGY) == id;
         (!is_of_health).then(|| constraint_id(status, id).to_owned())
     }
 

@@ -208,7 +208,7 @@ fn write_primitive(draft: &Draft, graph: &mut Document, element: Element, id: Ac
         _ if resource.is(RscFlags::UNIQUE) => (resource.id.as_str(), None),
         _ => (definition.id.as_str(), Some(known.filter(|known| *known != definition.id).unwrap_or(&resource.id))),
     };
-    let agent = ["class", "provider", "type"].map(|name| (name, draft.status.resources.meta(rsc, name)));
+    let agent = ["class", "provider", "type"].map(|name| (name, draft.status.resources.meta_text(rsc, name)));
     let fields = [("id", Some(id)), ("long-id", long_id)].into_iter().chain(agent);
     graph.append_element_with(element, &definition.element, present_fields(fields));
 }
@@ -255,7 +255,7 @@ fn attributes_of(draft: &Draft, id: ActionId, shown_node: Option<NodeIndex>) -> 
     settings.meta.iter().for_each(|(name, value)| attributes.add_meta(name, value));
     action.meta.iter().for_each(|(name, value)| attributes.add_meta(name, value));
     // Upstream passes on an operation's meta-attributes, but not a resource's.
-    if let Some(service) = draft.status.resources.meta(rsc, MonitorOnExit::NAME).filter(|_| interval > 0) {
+    if let Some(service) = draft.status.resources.meta_text(rsc, MonitorOnExit::NAME).filter(|_| interval > 0) {
         attributes.add_meta(MonitorOnExit::NAME, service);
     }
     let parents = std::iter::successors(Some(rsc), |rsc| draft.status[*rsc].parent);
@@ -279,7 +279,7 @@ fn add_resource_meta(draft: &Draft, attributes: &mut Attributes, rsc: RscId) {
         if let Some(instance) = resource.instance {
             attributes.set_meta("clone", &instance.to_string());
         }
-        if let Some(guest) = draft.status.resources.meta(rsc, "remote-node") {
+        if let Some(guest) = draft.status.resources.meta_text(rsc, "remote-node") {
             attributes.set_meta("remote-node", guest);
         }
         if let Some(address) = draft.status.resources.external_address(rsc) {
@@ -322,7 +322,7 @@ fn add_host_meta(draft: &Draft, attributes: &mut Attributes, id: ActionId, rsc: 
         _ => None,
     };
     let Some(host) = host else { return };
-    if let Some(target) = draft.status.resources.meta(rsc, "container-attribute-target") {
+    if let Some(target) = draft.status.resources.meta_text(rsc, "container-attribute-target") {
         attributes.add_meta("container-attribute-target", target);
     }
     attributes.add_meta("physical_host", &draft.status[host].name);
@@ -334,7 +334,7 @@ fn write_downed_nodes(draft: &Draft, graph: &mut Document, element: Element, id:
     let mut downed = Vec::new();
     match (&action.task, action.rsc) {
         (Task::Shutdown, _) => downed.push(&draft.status[node].id),
-        (Task::Fence, _) if matches!(action.meta("stonith_action"), Some("off" | "reboot" | "poweroff")) => {
+        (Task::Fence, _) if action.fence_action().is_some_and(|method| method.is_fencing()) => {
             downed.push(&draft.status[node].id);
             let is_guest = |rsc: &&RscId| draft.status[**rsc].is_connection && draft.status[**rsc].container.is_some();
             for rsc in draft.status[node].running.iter().filter(is_guest) {

@@ -63,7 +63,7 @@ fn dot_name(draft: &Draft, id: ActionId, with_id: bool) -> String {
             operation_key(name, task.name(), key.interval())
         }
         (None, _) if action.task == Task::Fence => {
-            format!("{} '{}'", action.task, action.meta("stonith_action").unwrap_or_default())
+            format!("{} '{}'", action.task, action.fence_action().unwrap_or_default())
         }
         (None, _) if action.rsc.is_none() && host.is_some() => action.task.name().to_owned(),
         (None, _) => action.key_text(&draft.status),

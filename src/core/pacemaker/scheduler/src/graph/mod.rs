@@ -9,9 +9,9 @@ pub(crate) use input::{belongs_in_graph, is_input, will_be_input};
 
 use crate::{ActionFlags, ActionId, Draft, action::Notifications, link::Summaries};
 use action::{nodes_with_changed_maintenance, write_action};
+use core_cib_model::options::{BATCH_LIMIT, CLUSTER_DELAY, FENCING_TIMEOUT, MIGRATION_LIMIT};
 use core_messages::controller::task::MAINTENANCE;
 use core_status::{Kind, RscId, Status};
-use core_types::{Change, leading_integer};
 use core_xml::Document;
 
 /// Returns the transition graph, with `transition` as its number. Also creates notifications and marks the actions that are in
@@ -37,22 +37,19 @@ pub(crate) fn write(draft: &mut Draft, notifications: &mut Notifications, transi
 fn empty_graph(status: &Status, transition: u32) -> Document {
     let mut graph = Document::new("transition_graph");
     let root = graph.root();
-    let options = &status.options;
-    let option = |name| options.text(name).unwrap_or_default();
-    let limit = option("migration-limit");
-    let has_limit = leading_integer(limit).is_some_and(|(limit, _)| limit > 0);
-    let failed_start = if options.start_failure_is_fatal { "INFINITY" } else { "1" };
+
+    // As upstream's, the graph repeats the user's spelling. The controller reads it with the same keys.
+    let options = &status.options.all;
+    let has_limit = options.get(MIGRATION_LIMIT).is_some();
+    let failed_start = if status.options.start_failure_is_fatal { "INFINITY" } else { "1" };
     for (name, value) in [
-        ("cluster-delay", Some(option("cluster-delay"))),
-        (
-            if status.has(Change::NewOptionNames) { "fencing-timeout" } else { "stonith-timeout" },
-            Some(option("stonith-timeout")),
-        ),
+        (CLUSTER_DELAY.name(), Some(options.spelling(CLUSTER_DELAY))),
+        (FENCING_TIMEOUT.option.preferred_name(status.input.release), Some(options.spelling(FENCING_TIMEOUT))),
         ("failed-stop-offset", Some("INFINITY")),
         ("failed-start-offset", Some(failed_start)),
-        ("batch-limit", Some(option("batch-limit"))),
+        (BATCH_LIMIT.name(), Some(options.spelling(BATCH_LIMIT))),
         ("transition_id", Some(transition.to_string().as_str())),
-        ("migration-limit", has_limit.then_some(limit)),
+        (MIGRATION_LIMIT.name(), has_limit.then(|| options.spelling(MIGRATION_LIMIT))),
         ("recheck-by", status.recheck.earliest().map(|time| time.to_string()).as_deref()),
     ] {
         if let Some(value) = value {

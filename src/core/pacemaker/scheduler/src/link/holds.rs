@@ -9,10 +9,9 @@
 use super::waits::{awaited_by, planned};
 use crate::{ActionFlags, ActionId, Draft, OrderFlags, action::unfencing_of, graph::belongs_in_graph};
 use core_agents::ocf;
+use core_cib_model::meta;
 use core_messages::scheduler::{ASSUMED_CODE, AWAIT_RESULT, PLAN_AGAIN};
-use core_status::{
-    Basis, NodeIndex, OnFail, Remedy, Role, RscFlags, RscId, Status, Task, Unsettled, parse_at_least, without_instance,
-};
+use core_status::{Basis, NodeIndex, OnFail, Remedy, Role, RscFlags, RscId, Status, Task, Unsettled, without_instance};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The task of the only hold that completes, like any other pseudo action. All doubts share it, because an action gets only one hold.
@@ -80,7 +79,7 @@ fn has_substitute(status: &Status, rsc: RscId, role: Role) -> bool {
             && keeps_role(status, *other, role)
             && status.unsettled.iter().all(|doubt| doubt.rsc != *other)
     };
-    let needed = parse_at_least(status.resources.meta(clone, "clone-min"), 1).unsigned_abs() as usize;
+    let needed = status.resources.meta(clone, meta::CLONE_MIN).unwrap_or(1).max(1) as usize;
     status.resources.tree(clone).into_iter().filter(is_substitute).take(needed).count() == needed
 }
 

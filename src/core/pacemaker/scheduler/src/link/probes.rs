@@ -4,7 +4,7 @@
 //! resource seemed to be stopped.
 
 use crate::{Action, ActionFlags, ActionId, Assignments, Draft, Link, Order, OrderFlags};
-use core_cib_model::values::is_true;
+use core_cib_model::{meta, values::FenceAction};
 use core_status::{Role, RscId, Task};
 use core_types::Change;
 use rustc_hash::FxHashSet;
@@ -140,9 +140,8 @@ impl Search<'_> {
         let (draft, status) = (&*self.draft, &self.draft.status);
         let collective =
             draft[action].rsc.filter(|rsc| !status[*rsc].is_primitive() && status[self.probed].parent != Some(*rsc));
-        let interleaved = collective.filter(|rsc| {
-            status[*rsc].has_instances() && status.resources.meta(*rsc, "interleave").is_some_and(is_true)
-        });
+        let interleaved =
+            collective.filter(|rsc| status[*rsc].has_instances() && status.resources.meta(*rsc, meta::INTERLEAVE));
         let partner =
             interleaved.map(|rsc| self.assignments.find_partner(status, self.probed, rsc, Role::Unknown, false));
         let is_part = |rsc: RscId| {
@@ -187,7 +186,7 @@ fn must_wait(action: &Action, probe: &Action) -> bool {
     let Some((own, other)) = action.node.zip(probe.node) else { return true };
     match action.task {
         // probes themselves wait for unfencing
-        Task::Fence => own != other || action.meta("stonith_action") != Some("on"),
+        Task::Fence => own != other || action.fence_action() != Some(FenceAction::On),
         Task::Shutdown => own == other,
         _ => true,
     }

@@ -11,7 +11,7 @@ use super::{
 use crate::{
     ActionFlags, ActionId, Assignments, Colocations, Draft, Link, LinkId, OrderFlags, action, assign::nth_instance,
 };
-use core_cib_model::values::is_true;
+use core_cib_model::meta;
 use core_status::{NodeIndex, Role, RscId, Task};
 
 /// An item on the list of work.
@@ -321,7 +321,7 @@ impl<'a> Propagation<'a> {
         one != other
             && status[one].has_instances()
             && status[other].has_instances()
-            && status.resources.meta(dependent, "interleave").is_some_and(is_true)
+            && status.resources.meta(dependent, meta::INTERLEAVE)
     }
 
     /// Links one instance with the other collective's instance on its node, and applies a kind to them. An instance that

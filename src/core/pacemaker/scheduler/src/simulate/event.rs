@@ -10,7 +10,7 @@ use core_agents::ExecStatus;
 use core_cib_model::status::names;
 use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE};
 use core_scheduler_base::history::Record;
-use core_status::{Status, set_cluster_option, split_operation_key};
+use core_status::{Status, Task, set_cluster_option, split_operation_key};
 use core_xml::{Document, Element};
 
 /// Events that a user wants to see the consequences of.
@@ -200,6 +200,7 @@ impl Injector<'_> {
         let specification = Specification::parse(text)
             .map_err(|fields| format!("Invalid operation spec: {text}.  Only found {fields} fields"))?;
         let (rsc, task, interval) = split_operation_key(specification.key).unwrap_or((specification.key, "", 0));
+        let task = &Task::of(task);
         let found = self.status.resources.find(rsc).ok_or_else(|| format!("Invalid resource name: {rsc}"))?;
         let definition = self.status.resources.definition(found);
         let agent = Agent {

@@ -7,11 +7,14 @@ use super::{
 };
 use crate::Plan;
 use core_agents::ExecStatus;
-use core_cib_model::{status::names, values::INFINITY};
+use core_cib_model::{
+    status::names,
+    values::{FenceAction, INFINITY},
+};
 use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE};
 use core_scheduler_base::graph::{Action, ActionKind, End, Outcome, Transition};
 use core_scheduler_base::history::Record;
-use core_status::{Status, operation_key};
+use core_status::{Status, Task, operation_key};
 use core_types::leading_integer;
 use core_xml::{Document, Element};
 use std::collections::BTreeMap;
@@ -70,8 +73,7 @@ impl Plan {
         let mut transition = Transition::read(graph);
         while let Some(action) = transition.start_next() {
             let target = graph.attribute(action.element, names::ON_NODE).filter(|_| action.kind == ActionKind::Fencing);
-            let is_unfencing =
-                || parameters_of(graph, action.element).get(FENCE_ACTION).is_some_and(|task| task == "on");
+            let is_unfencing = || fence_action_of(graph, action.element).is_unfencing();
             if target.is_some_and(|target| !is_unfencing() && !can_fence(target)) {
                 continue;
             }
@@ -110,9 +112,8 @@ impl Simulator<'_> {
 
     /// Marks a node as down, and removes its history and transient attributes. Unfencing is only recorded as a step.
     fn simulate_fencing(&mut self, element: Element, node: String) {
-        let parameters = parameters_of(self.graph, element);
-        let action = parameters.get(FENCE_ACTION).cloned().unwrap_or_default();
-        if !action.eq_ignore_ascii_case("on") {
+        let action = fence_action_of(self.graph, element);
+        if !action.is_unfencing() {
             let id = self.status.nodes.find(&node).map_or(node.as_str(), |node| &self.status[node].id);
             let state = self.section.set_membership(&node, id, false);
             self.section.cib.set_attribute(state, names::DEBUG_ORIGIN, "simulate_fencing_action");
@@ -126,8 +127,8 @@ impl Simulator<'_> {
     fn simulate_resource_action(&mut self, action: &Action) -> Outcome {
         let (graph, element) = (self.graph, action.element);
         let text = |element: Element, name: &str| graph.attribute(element, name);
-        let task = text(element, "operation").unwrap_or_default();
-        if task == "probe_again" {
+        let task = &Task::of(text(element, "operation").unwrap_or_default());
+        if *task == Task::Reprobe {
             return Outcome::Done;
         }
         let node = text(element, names::ON_NODE).unwrap_or_default();
@@ -143,10 +144,10 @@ impl Simulator<'_> {
         let parameters = parameters_of(graph, element);
         let number =
             |name: &str| parameters.get(name).and_then(|number| leading_integer(number)).map(|(number, _)| number);
-        let leaves_history = !matches!(task.to_ascii_lowercase().as_str(), "delete" | "meta-data");
+        let leaves_history = !matches!(task.ignoring_case(), Task::Delete | Task::MetaData);
         let interval = number("CRM_meta_interval").filter(|_| leaves_history);
         let interval = interval.and_then(|interval| u32::try_from(interval).ok()).unwrap_or(0);
-        let step = Step::Resource { rsc: rsc.to_owned(), task: task.to_owned(), interval, node: node.to_owned() };
+        let step = Step::Resource { rsc: rsc.to_owned(), task: task.clone(), interval, node: node.to_owned() };
         if !leaves_history {
             self.steps.push(step);
             return Outcome::Done;
@@ -197,14 +198,14 @@ impl Simulator<'_> {
     fn find_failure<'b>(
         &mut self,
         names: [&'b str; 2],
-        task: &str,
+        task: &Task,
         interval: u32,
         node: &str,
     ) -> Option<(&'b str, i32)> {
         for text in self.failing {
             let Some((operation, _)) = text.split_once('=') else { continue };
             let is_meant = |name: &&&str| {
-                operation.eq_ignore_ascii_case(&format!("{}@{node}", operation_key(name, task, interval)))
+                operation.eq_ignore_ascii_case(&format!("{}@{node}", operation_key(name, task.name(), interval)))
             };
             let Some(name) = names.iter().find(is_meant) else { continue };
             match Specification::parse(text) {
@@ -218,6 +219,11 @@ impl Simulator<'_> {
     }
 }
 
+/// Returns what a fence device does for an action of a graph.
+fn fence_action_of(graph: &Document, action: Element) -> FenceAction {
+    parameters_of(graph, action).get(FENCE_ACTION).map_or_default(|name| FenceAction::of(name))
+}
+
 /// Increments the fail count and sets the time of the last failure (`pcmk__inject_failcount()`). Does nothing for exit
 /// code 0, or for 7 (not running) from a non-recurring operation.
 pub(super) fn record_failure(
@@ -225,7 +231,7 @@ pub(super) fn record_failure(
     section: &mut StatusSection,
     steps: &mut Vec<Step>,
     state: Element,
-    (rsc, task, interval): (&str, &str, u32),
+    (rsc, task, interval): (&str, &Task, u32),
     code: i32,
     now: i64,
 ) {
@@ -234,7 +240,11 @@ pub(super) fn record_failure(
     }
     let node = section.cib.id(state).unwrap_or_default().to_owned();
     let [count, last] = [FAIL_COUNT, LAST_FAILURE].map(|start| format!("{start}{rsc}#{task}_{interval}"));
-    let is_fatal = task == "stop" || (task == "start" && status.options.start_failure_is_fatal);
+    let is_fatal = match task {
+        Task::Stop => true,
+        Task::Start => status.options.start_failure_is_fatal,
+        _ => false,
+    };
     for (value, name) in [(section.next_fail_count(state, &count, is_fatal), count), (now.to_string(), last)] {
         section.set_attribute(state, &name, &value);
         steps.push(Step::Attribute { name, value, node: node.clone() });

@@ -1,7 +1,7 @@
 //! Steps of a simulation, as users see them.
 
-use core_cib_model::status::names::NODE_STATE;
-use core_status::{Markup, Outline};
+use core_cib_model::{status::names::NODE_STATE, values::FenceAction};
+use core_status::{Markup, Outline, Task};
 
 /// A step of a simulation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,7 +18,7 @@ pub enum Step {
         /// The resource.
         rsc: String,
         /// What was done.
-        task: String,
+        task: Task,
         /// Interval in milliseconds.
         interval: u32,
         /// The node.
@@ -38,7 +38,7 @@ pub enum Step {
         /// The node.
         node: String,
         /// What the fence device did, such as `reboot`.
-        action: String,
+        action: FenceAction,
     },
     /// An action failed because the user wants it to.
     Failure {

@@ -104,7 +104,7 @@ fn clone_primitive(status: &mut Status, rsc: RscId, bundle: &Containers, primiti
             status[clone].flags |= RscFlags::NOTIFY;
         }
     }
-    let target = status.resources.meta(*instances.first()?, "container-attribute-target").map(str::to_owned);
+    let target = status.resources.meta_text(*instances.first()?, "container-attribute-target").map(str::to_owned);
     if let Some(target) = target {
         for rsc in [rsc, clone] {
             let meta = &mut status.resources.definition_mut(rsc).meta;

@@ -1,8 +1,8 @@
 //! Clones and their instances.
 
-use super::{create_configured, parse_count};
+use super::create_configured;
 use crate::{CloneKind, Kind, RscFlags, RscId, Status};
-use core_cib_model::{rules::limits::INSTANCES_MAX, values::is_true};
+use core_cib_model::{meta, rules::limits::INSTANCES_MAX, values::Key};
 use core_types::Level;
 use core_xml::Element;
 
@@ -22,14 +22,15 @@ fn create_instances(status: &mut Status, clone: RscId, child: Element) -> Option
     let node_count = u32::try_from(status.nodes.count()).unwrap_or(u32::MAX);
     let is_unique = status[clone].is(RscFlags::UNIQUE);
     let is_promotable = status[clone].is(RscFlags::PROMOTABLE);
-    let meta = |name| status.resources.meta(clone, name);
-    let limit = |name, old| if is_promotable { meta(name).or(meta(old)).map_or(1, parse_count) } else { 0 };
+    let count = |key: Key<Option<u32>>| status.resources.meta(clone, key);
+    let limit =
+        |keys: [Key<Option<u32>>; 2]| if is_promotable { keys.into_iter().find_map(count).unwrap_or(1) } else { 0 };
     let kind = CloneKind {
-        max: meta("clone-max").map_or(node_count.max(1), parse_count).min(INSTANCES_MAX),
-        node_max: meta("clone-node-max").map_or(1, parse_count).min(if is_unique { u32::MAX } else { 1 }),
-        promoted_max: limit("promoted-max", "master-max"),
-        promoted_node_max: limit("promoted-node-max", "master-node-max"),
-        is_ordered: meta("ordered").is_some_and(is_true),
+        max: count(meta::CLONE_MAX).unwrap_or(node_count.max(1)).min(INSTANCES_MAX),
+        node_max: count(meta::CLONE_NODE_MAX).unwrap_or(1).min(if is_unique { u32::MAX } else { 1 }),
+        promoted_max: limit(meta::PROMOTED_MAX),
+        promoted_node_max: limit(meta::PROMOTED_NODE_MAX),
+        is_ordered: status.resources.meta(clone, meta::CLONE_ORDERED),
         created: 0,
         child,
     };

@@ -2,13 +2,16 @@
 //!
 //! A changed parameter restarts a container, so they equal the reference's, blank for blank.
 
-use core_cib_model::{rules::limits::REPLICAS_MAX, values::parse_boolean};
+use core_cib_model::{
+    rules::limits::REPLICAS_MAX,
+    values::{parse_boolean, parse_count},
+};
 use core_messages::executor::REMOTE_PORT;
 use core_types::paths;
 use core_xml::{Document, Element};
 use std::{collections::BTreeMap, fmt::Write as _};
 
-use super::{parse_count, to_map};
+use super::to_map;
 
 /// What a bundle's elements for the technology, the network and the storage say.
 #[derive(Debug, Default)]

@@ -20,6 +20,7 @@ use clone::{make_anonymous, read_clone};
 use resource::create_configured;
 
 use crate::{NoQuorumPolicy, Options, Status};
+use core_cib_model::options::NO_QUORUM_POLICY;
 use core_types::{Level, leading_integer};
 use std::collections::BTreeMap;
 
@@ -55,7 +56,7 @@ fn note_options(status: &mut Status) {
     if !startup_probes {
         status.note(Level::Info, OPTIONS, |_| "Startup probes: disabled (dangerous)".to_owned());
     }
-    let panics = status.options.text("no-quorum-policy").is_some_and(|policy| policy.eq_ignore_ascii_case("suicide"));
+    let panics = status.options.all.get(NO_QUORUM_POLICY) == NoQuorumPolicy::Suicide;
     let effect = match no_quorum_policy {
         NoQuorumPolicy::Suicide => "On loss of quorum: Fence all remaining nodes",
         NoQuorumPolicy::Ignore => "On loss of quorum: Ignore",
@@ -83,10 +84,4 @@ fn parse_utilization(values: &BTreeMap<String, String>) -> BTreeMap<String, i32>
 /// Converts names and values into a map of parameters or meta-attributes.
 fn to_map<const N: usize>(pairs: [(&str, &str); N]) -> BTreeMap<String, String> {
     pairs.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
-}
-
-/// Parses a number that is at least 0.
-fn parse_count(text: &str) -> u32 {
-    let number = leading_integer(text).map_or(0, |(number, _)| number.max(0));
-    u32::try_from(number).unwrap_or(u32::MAX).min(i32::MAX as u32)
 }

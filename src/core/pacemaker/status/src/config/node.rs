@@ -2,7 +2,7 @@
 
 use super::parse_utilization;
 use crate::{Node, NodeIndex, NodeKind, Status, Trust};
-use core_cib_model::{rules::sets_in, values::parse_score};
+use core_cib_model::{options::CLUSTER_NAME, rules::sets_in, values::parse_score};
 use core_types::Change;
 use core_xml::Element;
 use std::collections::BTreeMap;
@@ -51,7 +51,7 @@ pub(super) fn mark_unseen(status: &mut Status, node: NodeIndex) {
 /// the CIB names it.
 pub(crate) fn add_node_attributes(status: &mut Status, node: NodeIndex, element: Option<Element>, overwrite: bool) {
     let input = status.input.clone();
-    let cluster_name = status.options.text("cluster-name").map(str::to_owned);
+    let cluster_name = status.options.all.configured(CLUSTER_NAME).map(str::to_owned);
     let is_dc =
         input.cib.attribute(input.cib.root(), "dc-uuid").is_some_and(|id| id.eq_ignore_ascii_case(&status[node].id));
     if is_dc {

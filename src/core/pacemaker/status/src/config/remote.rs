@@ -121,7 +121,7 @@ pub(super) fn create_guest_connection(status: &mut Status, guest: Guest) {
 pub(super) fn link_container(status: &mut Status, rsc: RscId) {
     for rsc in status.resources.primitives(rsc) {
         let Some(name) =
-            status.resources.meta(rsc, "container").filter(|name| !name.eq_ignore_ascii_case(&status[rsc].id))
+            status.resources.meta_text(rsc, "container").filter(|name| !name.eq_ignore_ascii_case(&status[rsc].id))
         else {
             continue;
         };

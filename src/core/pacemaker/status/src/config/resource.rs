@@ -5,10 +5,13 @@ use super::{
     make_anonymous, read_bundle, read_clone,
 };
 use crate::{
-    Definition, DefinitionId, Discovery, Entry, Group, Kind, NoQuorumPolicy, NodeIndex, NodeIndices, Recovery,
-    Resource, Role, RscFlags, RscId, Scores, Status, parse_at_least,
+    Definition, DefinitionId, Discovery, Entry, Group, Kind, NoQuorumPolicy, NodeIndex, NodeIndices, Resource, Role,
+    RscFlags, RscId, Scores, Status,
 };
-use core_cib_model::values::{INFINITY, is_true, parse_boolean, parse_interval_in, parse_score};
+use core_cib_model::{
+    meta::{self, Requirement},
+    values::{Key, parse_interval, whole_seconds},
+};
 use core_types::Change;
 use core_types::Level;
 use core_xml::Element;
@@ -99,7 +102,7 @@ fn create_resource(
         status.resources.discard_from(id);
         return None;
     }
-    let is_guest = status[id].is_connection && status.resources.meta(id, "container").is_some();
+    let is_guest = status[id].is_connection && status.resources.meta_text(id, "container").is_some();
     if status.options.is_symmetric {
         add_default_scores(status, id);
     } else if is_guest {
@@ -109,45 +112,61 @@ fn create_resource(
     Some(id)
 }
 
-/// Returns a stopped resource with the flags and settings from its definition's meta-attributes. It is a primitive
-/// without children until the caller unpacks its kind.
-fn new_resource(status: &Status, definition: DefinitionId, parent: Option<RscId>, instance: Option<u32>) -> Resource {
-    let options = &status.options;
-    let from = &status.resources[definition];
-    let meta = |name: &str| from.meta.get(name).map(String::as_str);
-    let is_set = |name| meta(name).is_some_and(is_true);
-    let number = |name| meta(name).filter(|value| !value.eq_ignore_ascii_case("default")).map(parse_score);
-    let is_connection = from.is_connection();
-    let is_remote = is_connection && meta("container").is_none();
+/// Returns the flags that a definition's meta-attributes give a resource.
+fn read_flags(status: &Status, from: &Definition, parent: Option<RscId>) -> RscFlags {
+    let (values, release) = (&from.meta, status.input.release);
+    let is_set = |key: Key<bool>| key.get(values, release);
+
     let mut flags = RscFlags::empty();
-    flags.set(RscFlags::CRITICAL, meta("critical").is_none_or(is_true));
-    flags.set(RscFlags::NOTIFY, is_set("notify"));
-    flags.set(RscFlags::ALLOW_MIGRATE, meta("allow-migrate").map_or(is_remote, is_true));
-    let managed = meta("is-managed").filter(|value| !value.eq_ignore_ascii_case("default"));
-    let in_maintenance = is_set("maintenance") || options.maintenance_mode;
+    flags.set(RscFlags::CRITICAL, is_set(meta::CRITICAL));
+    flags.set(RscFlags::NOTIFY, is_set(meta::NOTIFY));
+    flags.set(RscFlags::ALLOW_MIGRATE, meta::ALLOW_MIGRATE.get(values, release).unwrap_or_else(|| is_remote(from)));
+    flags.set(RscFlags::FENCE_DEVICE, from.is_of_class("stonith"));
+
+    let in_maintenance = is_set(meta::MAINTENANCE) || status.options.maintenance_mode;
     flags.set(RscFlags::MAINTENANCE, in_maintenance);
-    flags.set(RscFlags::MANAGED, !in_maintenance && managed.is_none_or(is_true));
+    flags.set(RscFlags::MANAGED, !in_maintenance && is_set(meta::IS_MANAGED));
+
     let is_clone = matches!(from.element.as_str(), "clone" | "master");
     if is_clone || parent.is_some_and(|parent| status[status.resources.top_level(parent)].is_clone()) {
-        let shares_nodes = status.has(Change::ManyPerNodeMeansUnique) && parse_at_least(meta("clone-node-max"), 0) > 1;
-        flags.set(RscFlags::UNIQUE, meta("globally-unique").map_or(shares_nodes, is_true));
-        flags.set(RscFlags::PROMOTABLE, is_set("promotable") || from.element == "master");
+        let shares_nodes =
+            status.has(Change::ManyPerNodeMeansUnique) && meta::CLONE_NODE_MAX.get(values, release) > Some(1);
+        flags.set(RscFlags::UNIQUE, meta::GLOBALLY_UNIQUE.get(values, release).unwrap_or(shares_nodes));
+        flags.set(RscFlags::PROMOTABLE, is_set(meta::PROMOTABLE) || from.element == "master");
     } else {
         flags |= RscFlags::UNIQUE;
     }
-    flags.set(RscFlags::FENCE_DEVICE, from.is_of_class("stonith"));
-    flags |= requirements(status, meta("requires"), flags, is_connection && from.element == "primitive");
-    let millis = |text: &str| parse_interval_in(text, status.input.release);
-    let mut failure_timeout = meta("failure-timeout").and_then(millis).unwrap_or(0) / 1000;
-    let mut reconnect_interval = 0;
+
+    let is_connection = from.is_connection() && from.element == "primitive";
+    flags | requirements(status, meta::REQUIRES.get(values, release), flags, is_connection)
+}
+
+/// Returns whether a definition is that of the connection to a remote node, and not to a guest.
+fn is_remote(definition: &Definition) -> bool {
+    definition.is_connection() && !definition.meta.contains_key("container")
+}
+
+/// Returns a stopped resource with the flags and settings from its definition's meta-attributes. It is a primitive
+/// without children until the caller unpacks its kind.
+fn new_resource(status: &Status, definition: DefinitionId, parent: Option<RscId>, instance: Option<u32>) -> Resource {
+    let from = &status.resources[definition];
+    let (values, release) = (&from.meta, status.input.release);
+
+    // A connection is tried again when its failure expires.
+    let mut failure_timeout = meta::FAILURE_TIMEOUT.get(values, release);
+    let mut reconnect_interval = None;
+    if is_remote(from)
+        && let Some(text) = status.parameters_of(from, None).get("reconnect_interval")
+    {
+        reconnect_interval = parse_interval(text, release).filter(|interval| !interval.is_zero());
+        failure_timeout = reconnect_interval.and_then(whole_seconds);
+    }
+
     let id = match instance {
         Some(number) => format!("{}:{number}", from.id),
         None => from.id.clone(),
     };
-    if is_remote && let Some(interval) = status.parameters_of(from, None).get("reconnect_interval") {
-        reconnect_interval = millis(interval).unwrap_or(0);
-        failure_timeout = reconnect_interval / 1000;
-    }
+
     Resource {
         id,
         history_name: None,
@@ -156,29 +175,19 @@ fn new_resource(status: &Status, definition: DefinitionId, parent: Option<RscId>
         parent,
         children: Vec::new(),
         instance,
-        flags,
+        flags: read_flags(status, from, parent),
         role: Role::Stopped,
         target_role: None,
         next_role: Role::Unknown,
-        recovery: match meta("multiple-active").map(str::to_ascii_lowercase).as_deref() {
-            Some("stop_only") => Recovery::StopOnly,
-            Some("block") => Recovery::Block,
-            Some("stop_unexpected") => Recovery::StopUnexpected,
-            _ => Recovery::StopStart,
-        },
-        priority: meta("priority").map_or(0, parse_score),
-        stickiness: number("resource-stickiness").unwrap_or(0),
-        migration_threshold: match number("migration-threshold") {
-            Some(..0) if status.has(Change::NegativeThresholdIsDefault) => INFINITY,
-            Some(..0) => 1,
-            Some(threshold) => threshold,
-            None => INFINITY,
-        },
-        failure_timeout: i64::from(failure_timeout),
+        recovery: meta::MULTIPLE_ACTIVE.get(values, release),
+        priority: meta::PRIORITY.get(values, release),
+        stickiness: meta::STICKINESS.get(values, release),
+        migration_threshold: meta::MIGRATION_THRESHOLD.get(values, release),
+        failure_timeout,
         reconnect_interval,
-        is_connection,
+        is_connection: from.is_connection(),
         exclusive_discovery: false,
-        restarts_with_optional: meta("restart-type").is_some_and(|kind| kind.eq_ignore_ascii_case("restart")),
+        restarts_with_optional: meta::RESTARTS_WITH_OPTIONAL.get(values, release),
         running_on: NodeIndices::new(),
         known_on: NodeIndices::new(),
         allowed: Scores::default(),
@@ -193,16 +202,16 @@ fn new_resource(status: &Status, definition: DefinitionId, parent: Option<RscId>
 }
 
 /// Returns the `NEEDS_*` flags for the meta-attribute `requires`, or the default for a missing or invalid one.
-fn requirements(status: &Status, requires: Option<&str>, flags: RscFlags, is_connection: bool) -> RscFlags {
+fn requirements(status: &Status, requires: Option<Requirement>, flags: RscFlags, is_connection: bool) -> RscFlags {
     let options = &status.options;
     let is_device = flags.contains(RscFlags::FENCE_DEVICE);
     let unfencing = RscFlags::NEEDS_FENCING | RscFlags::NEEDS_UNFENCING;
-    match requires.map(str::to_ascii_lowercase).as_deref() {
-        Some("nothing") => RscFlags::empty(),
-        Some("quorum") => RscFlags::NEEDS_QUORUM,
-        Some("fencing") => RscFlags::NEEDS_FENCING,
-        Some("unfencing") if is_device || !options.fencing_enabled => RscFlags::NEEDS_QUORUM,
-        Some("unfencing") => unfencing,
+    match requires {
+        Some(Requirement::Nothing) => RscFlags::empty(),
+        Some(Requirement::Quorum) => RscFlags::NEEDS_QUORUM,
+        Some(Requirement::Fencing) => RscFlags::NEEDS_FENCING,
+        Some(Requirement::Unfencing) if is_device || !options.fencing_enabled => RscFlags::NEEDS_QUORUM,
+        Some(Requirement::Unfencing) => unfencing,
         _ if is_device || is_connection => RscFlags::NEEDS_QUORUM,
         _ if options.unfencing && options.fencing_enabled => unfencing,
         _ if options.unfencing => RscFlags::NEEDS_QUORUM,
@@ -214,8 +223,7 @@ fn requirements(status: &Status, requires: Option<&str>, flags: RscFlags, is_con
 
 /// Returns the role that `target-role` limits a resource to: stopped, or unpromoted in a promotable clone. Returns `None` for other values.
 fn target_role(status: &Status, rsc: RscId) -> Option<Role> {
-    let text = status.resources.meta(rsc, "target-role")?;
-    match Role::parse(text)? {
+    match status.resources.meta(rsc, meta::TARGET_ROLE)? {
         Role::Stopped => Some(Role::Stopped),
         Role::Unpromoted if status[status.resources.top_level(rsc)].is(RscFlags::PROMOTABLE) => Some(Role::Unpromoted),
         _ => None,
@@ -244,10 +252,9 @@ fn check_primitive(status: &mut Status, rsc: RscId, is_promotable: bool) -> Opti
 
 /// Reads a group's options and creates its members. Skips invalid members, and never returns `None`.
 fn read_group(status: &mut Status, group: RscId, element: Element) -> Option<()> {
-    let is_unset_or_true = |value: Option<&str>| value.and_then(parse_boolean) != Some(false);
     status[group].kind = Kind::Group(Group {
-        is_ordered: is_unset_or_true(status.resources.meta(group, "ordered")),
-        is_colocated: is_unset_or_true(status.resources.meta(group, "collocated")),
+        is_ordered: status.resources.meta(group, meta::GROUP_ORDERED),
+        is_colocated: status.resources.meta(group, meta::GROUP_COLOCATED),
     });
     let input = status.input.clone();
     let instance = status[group].instance;

@@ -14,6 +14,7 @@ use crate::{
     Unsettled, without_instance,
 };
 use core_agents::ocf;
+use core_cib_model::meta;
 use core_messages::departure::Departure;
 
 /// Fence agents that only cut a node off from its disks.
@@ -269,8 +270,7 @@ impl Status {
     /// Returns whether a resource is a fence device that must unfence nodes.
     #[must_use]
     pub fn is_unfencing_device(&self, rsc: RscId) -> bool {
-        let provides =
-            || self.resources.meta(rsc, "provides").is_some_and(|word| word.eq_ignore_ascii_case("unfencing"));
+        let provides = || self.resources.meta(rsc, meta::PROVIDES_UNFENCING);
         self[rsc].is(RscFlags::FENCE_DEVICE) && (self[rsc].is(RscFlags::NEEDS_UNFENCING) || provides())
     }
 

@@ -32,7 +32,7 @@ pub(super) fn has_expired(status: &mut Status, rsc: RscId, node: NodeIndex, entr
     let reset = match age {
         Age::ExpiredWithCount => Some("it expired"),
         _ if !entry.is_last_failure() => None,
-        Age::Expired if status[rsc].reconnect_interval > 0 => Some("reconnect interval is set"),
+        Age::Expired if status[rsc].reconnect_interval.is_some() => Some("reconnect interval is set"),
         Age::Expired => expires_without_fail_count(status, entry).then_some("it expired"),
         Age::Current => has_changed_since(status, rsc, node, entry).then_some(PARAMETER_CHANGE),
     };
@@ -51,8 +51,8 @@ fn expires_without_fail_count(status: &Status, entry: &HistoryEntry) -> bool {
 
 /// Returns the age of a result, and records when it or its fail count will expire.
 fn age_of(status: &mut Status, rsc: RscId, node: NodeIndex, entry: &HistoryEntry) -> Age {
-    let timeout = status[rsc].failure_timeout;
-    let Some(changed) = entry.changed.filter(|_| timeout > 0) else { return Age::Current };
+    let Some((changed, timeout)) = entry.changed.zip(status[rsc].failure_timeout) else { return Age::Current };
+    let timeout = timeout.as_secs().cast_signed();
     let alive = status.fail_count(node, rsc, Failures::Effective, Some(entry));
     let is_young = status.input.now.timestamp() < changed.saturating_add(timeout);
     if alive.count > 0 {
@@ -82,7 +82,7 @@ fn age_of(status: &mut Status, rsc: RscId, node: NodeIndex, entry: &HistoryEntry
 fn reset_fail_count(status: &mut Status, rsc: RscId, node: NodeIndex, reason: &str) {
     status.note_reset(rsc, node, reason);
     status.require(rsc, Task::ClearFailCount, node);
-    let reconnects = status[rsc].reconnect_interval > 0 && status.options.fencing_enabled;
+    let reconnects = status[rsc].reconnect_interval.is_some() && status.options.fencing_enabled;
     if let Some(remote) = status.nodes.find(&status[rsc].id).filter(|_| reconnects) {
         status.demands.push(RequiredAction::AfterFencing(remote));
     }
@@ -90,7 +90,7 @@ fn reset_fail_count(status: &mut Status, rsc: RscId, node: NodeIndex, reason: &s
 
 /// Returns whether a failed connection must be remembered until its node was fenced.
 fn ignores_timeout(status: &Status, rsc: RscId, entry: &HistoryEntry) -> bool {
-    status[rsc].reconnect_interval > 0
+    status[rsc].reconnect_interval.is_some()
         && status.options.fencing_enabled
         && entry.interval > 0
         && entry.task == Task::Monitor

@@ -187,8 +187,8 @@ fn is_history_ready(status: &Status, node: NodeIndex, is_last: bool) -> bool {
 fn read_lock(status: &mut Status, rsc: RscId, node: NodeIndex, element: Element) {
     let lock = ResourceHistory::new(&status.input.cib, element).shutdown_lock();
     let Some(time) = lock.filter(|time| *time != 0) else { return };
-    let limit = status.options.shutdown_lock_limit;
-    if limit > 0 && status.input.now.timestamp() > time.saturating_add(limit) {
+    let end = status.options.shutdown_lock_limit.map(|limit| time.saturating_add_unsigned(limit.as_secs()));
+    if end.is_some_and(|end| status.input.now.timestamp() > end) {
         status.require(rsc, Task::DeleteHistory, node);
     } else {
         status[rsc].lock = Some((node, time));

@@ -38,8 +38,8 @@ pub(super) fn read_state(status: &mut Status, id: NodeIndex, state: NodeState<'_
     if !is_online || node.is_leaving() {
         node.score = -INFINITY;
     }
-    let timeout = status.options.node_pending_timeout;
-    let deadline = membership.pending_since().filter(|_| timeout > 0).map(|since| since.saturating_add(timeout));
+    let pending = membership.pending_since().zip(status.options.node_pending_timeout);
+    let deadline = pending.map(|(since, timeout)| since.saturating_add_unsigned(timeout.as_secs()));
     match presence {
         Presence::Settled => {}
         Presence::Joining if deadline.is_some_and(|deadline| input.now.timestamp() >= deadline) => {

@@ -181,7 +181,7 @@ fn reset_remote_node(status: &mut Status, connection: RscId) {
     if let Some(remote) = connected_node(status, connection).filter(is_due) {
         status.fence_node(remote, "remote connection is unrecoverable", false);
     }
-    if status[connection].reconnect_interval > 0 {
+    if status[connection].reconnect_interval.is_some() {
         status[connection].next_role = Role::Stopped;
     }
 }

@@ -157,7 +157,7 @@ impl<'a> Replay<'a> {
         }
         let outlasts_success = match self.due {
             OnFail::Stop | OnFail::Fence | OnFail::Migrate | OnFail::Standby => true,
-            OnFail::ResetRemote => self.status[self.rsc].reconnect_interval > 0,
+            OnFail::ResetRemote => self.status[self.rsc].reconnect_interval.is_some(),
             _ => false,
         };
         if resolves_failure && !outlasts_success {

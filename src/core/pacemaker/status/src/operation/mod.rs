@@ -7,19 +7,20 @@ pub use on_fail::OnFail;
 use crate::{DefinitionId, NodeIndex, Operation, Role, RscId, Status, Task};
 use core_cib_model::{
     rules::{Context, sets_in},
-    values::{DateTime, parse_millis},
+    values::{DateTime, parse_millis, parse_timeout},
 };
-use core_types::{Change, leading_integer};
+use core_types::Change;
 use on_fail::Failing;
 use rustc_hash::FxHashMap;
 use std::{
     cell::{OnceCell, RefCell},
     collections::BTreeMap,
     sync::Arc,
+    time::Duration,
 };
 
-/// Timeout of operations without one, in milliseconds.
-const DEFAULT_TIMEOUT: i64 = 20_000;
+/// Timeout of operations without one.
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The settings of an operation.
 #[derive(Clone, Debug, Default)]
@@ -30,6 +31,16 @@ pub struct Settings {
     pub on_fail: OnFail,
     /// The role of the resource after a failure.
     pub role_after_failure: Role,
+}
+
+impl Settings {
+    /// Returns the operation's timeout.
+    #[must_use]
+    pub fn timeout(&self) -> Duration {
+        // The meta-attributes are in the form for the graph: `read_meta` has written milliseconds.
+        let millis = self.meta.get("timeout").and_then(|millis| millis.parse().ok());
+        millis.map_or(DEFAULT_TIMEOUT, Duration::from_millis)
+    }
 }
 
 pub use core_agents::is_probe;
@@ -180,9 +191,11 @@ impl<'a> Operations<'a> {
         {
             meta.insert("timeout".to_owned(), timeout.clone());
         }
-        let least = i64::from(self.status.has(Change::ZeroTimeoutIsDefault));
-        let timeout = meta.get("timeout").and_then(|timeout| parse_millis(timeout)).filter(|timeout| *timeout >= least);
-        meta.insert("timeout".to_owned(), timeout.unwrap_or(DEFAULT_TIMEOUT).to_string());
+        let timeout = match meta.get("timeout").and_then(|timeout| parse_timeout(timeout)) {
+            Some(Duration::ZERO) if self.status.has(Change::ZeroTimeoutIsDefault) => DEFAULT_TIMEOUT,
+            timeout => timeout.unwrap_or(DEFAULT_TIMEOUT),
+        };
+        meta.insert("timeout".to_owned(), timeout.as_millis().to_string());
         set_start_delay(&mut meta, interval, &self.status.input.now);
         meta
     }
@@ -215,13 +228,6 @@ fn set_start_delay(meta: &mut BTreeMap<String, String>, interval: u32, now: &Dat
         _ => return,
     };
     meta.insert("start-delay".to_owned(), delay.to_string());
-}
-
-/// Parses a number. Returns `minimum` if the text is missing, invalid or a smaller number.
-#[must_use]
-pub fn parse_at_least(text: Option<&str>, minimum: i32) -> i32 {
-    let number = text.and_then(leading_integer).map_or(i64::from(minimum), |(number, _)| number);
-    i32::try_from(number.max(minimum.into())).unwrap_or(i32::MAX)
 }
 
 #[cfg(test)]

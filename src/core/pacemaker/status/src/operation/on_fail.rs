@@ -121,7 +121,7 @@ impl Failing<'_> {
         let configured = self.configured.and(meta.get("role_after_failure")).and_then(|role| Role::parse(role));
         match (reaction, configured.filter(|role| *role != Role::Unknown)) {
             (OnFail::Stop, _) => Role::Stopped,
-            (OnFail::ResetRemote, _) if self.status[self.rsc].reconnect_interval > 0 => Role::Stopped,
+            (OnFail::ResetRemote, _) if self.status[self.rsc].reconnect_interval.is_some() => Role::Stopped,
             (_, Some(role)) => role,
             _ if *self.task == Task::Promote => Role::Unpromoted,
             _ => Role::Started,

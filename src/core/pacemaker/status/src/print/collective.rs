@@ -197,6 +197,6 @@ fn configured_role(status: &Status, clone: RscId) -> Option<Role> {
 
 /// Returns the configured role of a clone, or else of its first instance, as it is written in the configuration.
 pub(super) fn configured_role_name(status: &Status, clone: RscId) -> Option<&str> {
-    let of_instance = || status.resources.meta(*status[clone].children.first()?, "target-role");
-    status.resources.meta(clone, "target-role").or_else(of_instance)
+    let of_instance = || status.resources.meta_text(*status[clone].children.first()?, "target-role");
+    status.resources.meta_text(clone, "target-role").or_else(of_instance)
 }

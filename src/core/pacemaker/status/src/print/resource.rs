@@ -3,6 +3,7 @@
 use super::{Details, Outline, View};
 use crate::{Kind, NodeIndex, Resource, Role, RscFlags, RscId, Status, Task};
 use core_agents::{Class, ocf};
+use core_cib_model::meta;
 use core_types::Change;
 use std::collections::BTreeMap;
 
@@ -92,9 +93,7 @@ impl View<'_> {
 
     /// Shows a primitive under a name, unless the cluster has added it for itself.
     pub(super) fn print_primitive(self, rsc: RscId, name: &str, node: Option<NodeIndex>, outline: &mut Outline) {
-        if self.has(Details::INTERNALS)
-            || !self.status.resources.meta(rsc, "internal_rsc").is_some_and(core_cib_model::values::is_true)
-        {
+        if self.has(Details::INTERNALS) || !self.status.resources.meta(rsc, meta::IS_INTERNAL) {
             outline.styled_item(class_of(&self.status[rsc]), self.describe_primitive(rsc, name, node));
         }
     }
@@ -184,8 +183,8 @@ impl View<'_> {
 fn primitive_remarks(view: View<'_>, rsc: RscId, node: Option<NodeIndex>) -> String {
     let (status, resource) = (view.status, &view.status[rsc]);
     let is_promotable = status[status.resources.top_level(rsc)].is(RscFlags::PROMOTABLE);
-    let target = status.resources.meta(rsc, "target-role").unwrap_or_default();
-    let target_role = match Role::parse(target) {
+    let target = status.resources.meta_text(rsc, "target-role").unwrap_or_default();
+    let target_role = match status.resources.meta(rsc, meta::TARGET_ROLE) {
         Some(Role::Stopped) => Some("disabled".to_owned()),
         Some(Role::Unpromoted) if is_promotable => Some(format!("target-role:{target}")),
         _ => None,

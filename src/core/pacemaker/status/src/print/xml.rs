@@ -130,7 +130,7 @@ impl View<'_> {
             .attribute("id", status.resources.printable_id(rsc))
             .attribute("resource_agent", format_args!("{class}{provider}:{agent}"))
             .attribute("role", role)
-            .optional("target_role", status.resources.meta(rsc, "target-role"))
+            .optional("target_role", status.resources.meta_text(rsc, "target-role"))
             .attribute("active", status.is_active(rsc, true))
             .attribute("orphaned", resource.is(RscFlags::ORPHAN))
             .optional("removed", status.has(Change::NewOptionNames).then(|| resource.is(RscFlags::ORPHAN)));

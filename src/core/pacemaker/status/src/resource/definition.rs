@@ -3,7 +3,7 @@
 use crate::{Input, NodeIndex, RscId, Status};
 use core_cib_model::{
     rules::{Agent, Context},
-    values::{parse_boolean, parse_interval, parse_interval_in},
+    values::{parse_boolean, parse_interval, parse_timeout, to_millis},
 };
 use core_xml::Element;
 use std::{borrow::Cow, collections::BTreeMap};
@@ -74,7 +74,7 @@ impl Operation {
         Operation {
             id: field("id").to_owned(),
             name: field("name").to_owned(),
-            interval: parse_interval_in(field("interval"), input.release).unwrap_or(0),
+            interval: parse_interval(field("interval"), input.release).map_or(0, to_millis),
             is_enabled: parse_boolean(field("enabled")) != Some(false),
             attributes: cib
                 .attributes(element)
@@ -91,7 +91,7 @@ impl Operation {
         attributes.extend(timeout.map(|timeout| ("timeout", timeout)));
         Operation {
             name: name.to_owned(),
-            interval: parse_interval(interval).unwrap_or(0),
+            interval: parse_timeout(interval).map_or(0, to_millis),
             is_enabled: true,
             attributes: attributes.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
             element: None,

@@ -12,9 +12,10 @@ pub use running::ActiveSummary;
 pub use table::Resources;
 pub use tags::Tags;
 
-use crate::{DefinitionId, NodeIndex, Role, RscId, Scores, Task};
+use crate::{DefinitionId, NodeIndex, Recovery, Role, RscId, Scores, Task};
 use bitflags::bitflags;
 use smallvec::SmallVec;
+use std::time::Duration;
 
 /// A list of nodes. Most are short, and then need no memory of their own.
 pub type NodeIndices = SmallVec<NodeIndex, 8>;
@@ -62,20 +63,6 @@ bitflags! {
         /// Starts also need that their node was unfenced.
         const NEEDS_UNFENCING = 1 << 18;
     }
-}
-
-/// What happens to a resource that is active on several nodes.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Recovery {
-    /// It stops everywhere and starts on one node.
-    #[default]
-    StopStart,
-    /// It stops everywhere.
-    StopOnly,
-    /// It is left to an administrator.
-    Block,
-    /// It stops where it should not run.
-    StopUnexpected,
 }
 
 /// The kind of a resource.
@@ -193,10 +180,10 @@ pub struct Resource {
     pub stickiness: i32,
     /// Number of failures after which the resource leaves a node.
     pub migration_threshold: i32,
-    /// Seconds after which a failure is forgotten. 0 means never.
-    pub failure_timeout: i64,
-    /// Delay before a lost connection to a remote node is tried again, in milliseconds.
-    pub reconnect_interval: u32,
+    /// Time after which a failure is forgotten, in whole seconds; `None` for never.
+    pub failure_timeout: Option<Duration>,
+    /// Delay before a lost connection to a remote node is tried again; `None` to try at once.
+    pub reconnect_interval: Option<Duration>,
     /// Whether the resource is the connection to a remote node or guest.
     pub is_connection: bool,
     /// Whether probes only run where a constraint says so.

@@ -2,6 +2,8 @@
 
 use super::{Definition, Kind, Replica, Resource, RscFlags};
 use crate::{DefinitionId, NodeIndex, Role, RscId};
+use core_cib_model::{meta, values::Key};
+use core_types::Release;
 use core_xml::Element;
 use rustc_hash::FxHashMap;
 use std::ops::{Index, IndexMut};
@@ -9,6 +11,7 @@ use std::ops::{Index, IndexMut};
 /// All resources. They nest at most four levels deep: a bundle's clone of a group's primitives.
 #[derive(Clone, Debug, Default)]
 pub struct Resources {
+    release: Release,
     all: Vec<Resource>,
     outermost: Vec<RscId>,
     definitions: Vec<Definition>,
@@ -19,6 +22,11 @@ pub struct Resources {
 }
 
 impl Resources {
+    /// Creates an empty table, whose meta-attributes mean what they do in a release.
+    pub(crate) fn new(release: Release) -> Resources {
+        Resources { release, ..Resources::default() }
+    }
+
     /// Stores a definition that was read from `element`, if any. Returns `None` if there are too many.
     pub(crate) fn define(&mut self, definition: Definition, element: Option<Element>) -> Option<DefinitionId> {
         let id = DefinitionId::new(self.definitions.len())?;
@@ -113,7 +121,13 @@ impl Resources {
 
     /// Returns a meta-attribute of a resource, also one that comes from its parents, its template or the defaults.
     #[must_use]
-    pub fn meta(&self, rsc: RscId, name: &str) -> Option<&str> {
+    pub fn meta<T>(&self, rsc: RscId, key: Key<T>) -> T {
+        key.get(&self.definition(rsc).meta, self.release)
+    }
+
+    /// Returns the text of a meta-attribute, to show it or to pass it on.
+    #[must_use]
+    pub fn meta_text(&self, rsc: RscId, name: &str) -> Option<&str> {
         self.definition(rsc).meta.get(name).map(String::as_str)
     }
 
@@ -136,7 +150,7 @@ impl Resources {
     /// Returns whether a resource on a guest uses the node attributes of the guest's host.
     #[must_use]
     pub fn refers_to_host(&self, rsc: RscId) -> bool {
-        self.meta(rsc, "container-attribute-target").is_some_and(|target| target.eq_ignore_ascii_case("host"))
+        self.meta(rsc, meta::USES_HOST_ATTRIBUTES)
     }
 
     /// Returns whether a resource belongs to a bundle (`pe_rsc_is_bundled()`).
@@ -232,7 +246,7 @@ impl Resources {
     /// Returns whether the configuration keeps a resource from running or from being promoted (`pe__resource_is_disabled()`).
     #[must_use]
     pub fn is_disabled(&self, rsc: RscId) -> bool {
-        match self.meta(rsc, "target-role").and_then(Role::parse) {
+        match self.meta(rsc, meta::TARGET_ROLE) {
             Some(Role::Stopped) => true,
             Some(Role::Unpromoted) => self[self.top_level(rsc)].is(RscFlags::PROMOTABLE),
             _ => false,

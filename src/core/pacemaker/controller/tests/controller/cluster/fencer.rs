@@ -2,7 +2,7 @@
 
 use super::{ALL, Cluster};
 use core_agents::{ExecStatus, Outcome};
-use core_cib_model::values::NodeName;
+use core_cib_model::values::{FenceAction, NodeName};
 use core_messages::fencer::{self, FenceResult, Fencing, Notification, Report, Request};
 
 impl Cluster {
@@ -26,7 +26,7 @@ impl Cluster {
     /// Notifies all controllers that a client on node 1 has rebooted a node, or has failed to. With `was_absent`, that began
     /// without node 3.
     pub(crate) fn report_fencing(&mut self, target: &str, client: &str, is_done: bool, was_absent: bool) {
-        let (target, action) = (target.to_owned(), "reboot".to_owned());
+        let (target, action) = (target.to_owned(), FenceAction::Reboot);
         let (origin, client_name) = (Some("n1".to_owned()), Some(client.to_owned()));
         let fencing = Fencing {
             target: target.into(),

@@ -397,7 +397,7 @@ impl Journal {
         live: Option<(&Input, &str)>,
     ) -> Option<Absence<'_>> {
         let has_ended = |entry: &&HistoryEntry| matches!(entry.state, State::Done | State::Failed);
-        let own = history.iter().filter(|entry| entry.target.eq_ignore_ascii_case(node) && entry.action != "on");
+        let own = history.iter().filter(|entry| entry.target.eq_ignore_ascii_case(node) && !entry.is_unfencing());
         let missed: Vec<Entry> = own.filter(has_ended).filter_map(|entry| self.missed_attempt(entry)).collect();
 
         let all = self.absences_with(&missed, live.map(|(_, name)| name).or(self.local_name()));

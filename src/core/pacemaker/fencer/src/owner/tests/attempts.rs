@@ -1,6 +1,7 @@
 //! The choice of delegates, their failures and timeouts, without a topology.
 
 use super::*;
+use core_messages::fencer::Delay;
 
 #[test]
 fn the_target_fences_itself_only_if_nobody_else_can() {
@@ -115,14 +116,14 @@ fn delays_extend_the_timeouts_of_the_owner_only() {
     let mut cluster = Cluster::new([("n1", vec![slow])]);
     cluster.call("n1", "c", &delayed(request("off", "n3", 10), 2));
     assert!(cluster.has_logged("Total timeout set to 19 "), "{:?}", cluster.log);
-    assert_eq!(cluster.orders[0].timeout, 10);
-    assert_eq!(cluster.orders[0].delay, 2);
+    assert_eq!(cluster.orders[0].timeout, Some(Duration::from_secs(10)));
+    assert_eq!(cluster.orders[0].delay, Delay::Extra(Duration::from_secs(2)));
     cluster.advance(13.0);
     assert_eq!(cluster.is_success("c"), Some(true));
     // no delay at all
     cluster.call("n1", "d", &delayed(request("off", "n4", 10), -1));
     assert!(cluster.has_logged("Total timeout set to 12 for peer's fencing targeting n4"));
-    assert_eq!(cluster.orders[1].delay, -1);
+    assert_eq!(cluster.orders[1].delay, Delay::Disabled);
 }
 
 #[test]

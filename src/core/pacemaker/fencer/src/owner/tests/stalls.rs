@@ -68,7 +68,7 @@ fn a_hanging_delegate_times_out_after_a_stall() {
 #[test]
 fn a_stall_does_not_change_the_time_of_a_watchdog() {
     let mut cluster = Cluster::new([("n1", vec![])]);
-    cluster.owner("n1").set_watchdog(Watchdog { timeout: Duration::from_secs(30), nodes: None });
+    cluster.owner("n1").set_watchdog(Watchdog { timeout: Some(Duration::from_secs(30)), nodes: None });
     cluster.fence("n1", "c", "off", "n3");
     cluster.stall(29.0);
     assert_eq!(cluster.status("c"), None);

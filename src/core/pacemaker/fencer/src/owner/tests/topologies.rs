@@ -1,6 +1,7 @@
 //! Levels of devices, reboots in two phases, and unfencing.
 
 use super::*;
+use core_messages::fencer::Delay;
 
 fn on_limits(device: Device, change: impl FnOnce(&mut ActionSettings)) -> Device {
     device.change(|offer| change(&mut offer.phases.as_mut().unwrap()[1]))
@@ -55,7 +56,11 @@ fn a_silent_delegate_is_replaced_at_the_same_level() {
     cluster.advance(15.0);
     assert_eq!(cluster.used, ["n0: off n3 a", "n1: off n3 a"]);
     assert_eq!(cluster.is_success("c"), Some(true));
-    assert_eq!(cluster.orders.iter().map(|order| order.delay).collect::<Vec<_>>(), [1, 0], "delays only apply once");
+    assert_eq!(
+        cluster.orders.iter().map(|order| order.delay).collect::<Vec<_>>(),
+        [Delay::Extra(Duration::from_secs(1)), Delay::OfDevices],
+        "delays only apply once"
+    );
 }
 
 #[test]

@@ -4,7 +4,7 @@ use super::*;
 
 fn set_watchdog(cluster: &mut Cluster, seconds: u64, nodes: Option<&[&str]>) {
     let nodes = nodes.map(|nodes| nodes.iter().map(|node| (*node).into()).collect());
-    let watchdog = Watchdog { timeout: Duration::from_secs(seconds), nodes };
+    let watchdog = Watchdog { timeout: Some(Duration::from_secs(seconds)), nodes };
     for node in cluster.nodes.values_mut() {
         node.owner.set_watchdog(watchdog.clone());
     }

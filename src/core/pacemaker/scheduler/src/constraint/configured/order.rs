@@ -2,9 +2,12 @@
 
 use super::{Constraint, Subjects};
 use crate::{ActionId, OrderFlags};
-use core_cib_model::values::{is_true, parse_boolean, parse_score};
+use core_cib_model::{
+    meta,
+    values::{is_true, parse_boolean, parse_score},
+};
 use core_scheduler_base::placement::ResourceSet;
-use core_status::{RscId, Task, parse_at_least};
+use core_status::{RscId, Task};
 use core_types::Change;
 
 /// The `kind` of an ordering constraint.
@@ -119,8 +122,8 @@ impl Constraint<'_> {
     /// Returns how many instances of a clone are enough for its dependent. Returns `None` if it waits for the whole resource.
     fn enough_instances(&self, rsc: RscId) -> Option<u32> {
         let status = &self.draft.status;
-        let enough = match status.resources.meta(rsc, "clone-min") {
-            Some(minimum) => parse_at_least(Some(minimum), 0).unsigned_abs(),
+        let enough = match status.resources.meta(rsc, meta::CLONE_MIN) {
+            Some(minimum) => minimum,
             None => u32::from(self.field("require-all").is_some_and(|all| !is_true(all))),
         };
         (enough > 0 && status[rsc].is_clone()).then_some(enough)

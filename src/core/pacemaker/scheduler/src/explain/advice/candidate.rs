@@ -3,6 +3,7 @@
 use super::{ChangeKind, ProposedChange};
 use crate::{Colocations, explain::Explainer};
 use core_cib_model::{
+    meta,
     status::names,
     values::{INFINITY, format_score},
 };
@@ -106,8 +107,7 @@ impl<'a> Survey<'a> {
             let stickiness = resource.stickiness;
             let is_elsewhere = !resource.running_on.is_empty() && !resource.running_on.contains(&node);
             let is_primitive = resource.is_primitive();
-            let is_stopped =
-                self.status.resources.meta(part, "target-role").and_then(Role::parse) == Some(Role::Stopped);
+            let is_stopped = self.status.resources.meta(part, meta::TARGET_ROLE) == Some(Role::Stopped);
             if is_new_role && is_stopped {
                 candidates.push(candidate(ChangeKind::Enable, &id, 0, 0));
             }

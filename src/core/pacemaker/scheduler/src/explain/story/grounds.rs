@@ -5,7 +5,7 @@ use crate::{
     Cause, ColocationId, Reason, action::DEFINITION_CHANGE, constraint::Side, explain::Part, summary::reason_of,
 };
 use core_agents::{ExecStatus, ocf};
-use core_cib_model::values::INFINITY;
+use core_cib_model::{meta, values::INFINITY};
 use core_status::{NoQuorumPolicy, NodeIndex, Role, RscFlags, RscId, Standby, Status, Task};
 use std::{
     collections::{BTreeSet, HashSet},
@@ -169,8 +169,7 @@ impl<'a> Inquest<'a> {
     /// Returns what keeps the primitive from running on any node.
     fn general_ground(&self) -> Option<Ground> {
         let (options, resource) = (&self.status.options, &self.status[self.rsc]);
-        let is_disabled =
-            self.status.resources.meta(self.rsc, "target-role").and_then(Role::parse) == Some(Role::Stopped);
+        let is_disabled = self.status.resources.meta(self.rsc, meta::TARGET_ROLE) == Some(Role::Stopped);
         [
             (resource.is(RscFlags::ORPHAN) && !self.is_surplus_instance(), Ground::Removed),
             (is_disabled, Ground::Disabled),
