@@ -106,7 +106,8 @@ fn owner_of(cib: &Document, element: Element) -> Option<&str> {
 pub(super) fn find(status: &Status) -> Vec<Finding> {
     let (cib, release) = (&status.input.cib, status.input.release);
     let options = core_cib_model::options::all(release);
-    let options: Vec<&str> = options.map(|option| option.name).chain(["fencing-reaction"]).collect();
+    let options = options.flat_map(|option| [option.name, option.preferred_name(release)]);
+    let options: Vec<&str> = options.chain(["fencing-reaction"]).collect();
 
     let judge = |element: Element| {
         let name = cib.attribute(element, "name");
