@@ -7,17 +7,18 @@
 use crate::{
     ffi,
     live::{Node, View},
-    plain,
     tree::Tree,
 };
-use core_types::text::{from_bytes, to_bytes};
+use core_types::text::from_bytes;
 use core_xml::{Document, Element};
 use std::{
     borrow::Cow,
     collections::HashMap,
-    ffi::{CStr, CString, c_char},
-    ptr::{NonNull, null_mut},
+    ffi::{CStr, c_char},
+    ptr::NonNull,
 };
+
+pub use crate::plain::free;
 
 /// `xmlNode`.
 pub type XmlNode = ffi::xmlNode;
@@ -109,27 +110,6 @@ pub unsafe fn child(node: *const XmlNode, wanted: Option<&str>) -> Option<NonNul
     None
 }
 
-/// Frees a node with its content, and its document if it is the root (`free_xml()`). Ignores null.
-///
-/// # Safety
-/// `node` is null or a node that is no longer used.
-pub unsafe fn free(node: *mut XmlNode) {
-    // SAFETY: the caller's contract: null or a node
-    let Some(document) = (unsafe { node.as_ref() }).map(|node| node.doc) else { return };
-    // SAFETY: xmlDocGetRootElement(): the node's document, where it has one
-    let root = if document.is_null() { null_mut() } else { unsafe { ffi::xmlDocGetRootElement(document) } };
-    if root == node {
-        // SAFETY: its content is no longer used, by the caller's contract
-        unsafe { plain::free_document(document) };
-    } else {
-        // SAFETY: xmlUnlinkNode(), xmlFreeNode(): a node that is no longer used
-        unsafe {
-            ffi::xmlUnlinkNode(node);
-            ffi::xmlFreeNode(node);
-        }
-    }
-}
-
 /// Converts a string of libxml2, with stand-ins for bytes that are not UTF-8. Null gives the empty text.
 ///
 /// # Safety
@@ -148,16 +128,12 @@ unsafe fn text<'a>(pointer: *const u8) -> Cow<'a, str> {
     from_bytes(bytes)
 }
 
-/// Converts a text for C. It is cut at the first NUL, which XML can't contain.
-pub(crate) fn c_text(text: &str) -> CString {
-    let end = text.find('\0').unwrap_or(text.len());
-    CString::new(to_bytes(&text[..end])).unwrap_or_default()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use core_types::text::to_bytes;
     use core_xml::{Form, Limits};
+    use std::ptr::null_mut;
 
     const TEXT: &str = "<a x=\"1\" y=\"&lt;\"><!--c--><b id=\"i\"><d/></b><e/></a>";
 

@@ -214,6 +214,27 @@ unsafe fn is_plain(node: *const xmlNode) -> bool {
     }
 }
 
+/// Frees a node with its content, and its document if it is the root (`free_xml()`). Ignores null.
+///
+/// # Safety
+/// `node` is null or a node that is no longer used.
+pub unsafe fn free(node: *mut xmlNode) {
+    // SAFETY: the caller's contract: null or a node
+    let Some(document) = (unsafe { node.as_ref() }).map(|node| node.doc) else { return };
+    // SAFETY: xmlDocGetRootElement(): the node's document, where it has one
+    let root = if document.is_null() { null_mut() } else { unsafe { ffi::xmlDocGetRootElement(document) } };
+    if root == node {
+        // SAFETY: its content is no longer used, by the caller's contract
+        unsafe { free_document(document) };
+    } else {
+        // SAFETY: xmlUnlinkNode(), xmlFreeNode(): a node that is no longer used
+        unsafe {
+            ffi::xmlUnlinkNode(node);
+            ffi::xmlFreeNode(node);
+        }
+    }
+}
+
 /// Frees a document with its content.
 ///
 /// # Safety

@@ -2,7 +2,6 @@
 
 use crate::{
     ffi,
-    node::c_text,
     plain::{Factory, unwrap_allocated},
 };
 use core_types::text::to_bytes;
@@ -175,4 +174,10 @@ impl<T: core_xml::Tree> Builder<'_, T> {
             }
         }
     }
+}
+
+/// Converts a text for C. It is cut at the first NUL, which XML can't contain.
+pub(crate) fn c_text(text: &str) -> CString {
+    let end = text.find('\0').unwrap_or(text.len());
+    CString::new(to_bytes(&text[..end])).unwrap_or_default()
 }

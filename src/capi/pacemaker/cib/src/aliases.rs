@@ -1,7 +1,7 @@
 //! The names under which upstream 2.1 exports each variant's methods. No header declares them.
 
-use crate::connection::{Cib, Dnotify};
 use crate::methods::{free, perform, set_dnotify, sign_off, sign_on};
+use crate::types::{Cib, Dnotify};
 use crate::xml::XmlOut;
 use capi_ffi::{Handle, Text};
 use std::ffi::{c_int, c_uint};

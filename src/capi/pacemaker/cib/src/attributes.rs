@@ -3,9 +3,10 @@
 //! Counterpart: `lib/cib/cib_attrs.c` (2.1.5).
 
 use crate::codes::EINVAL;
-use crate::connection::{Cib, Connection};
+use crate::connection::Connection;
 use crate::printer::{Printer, ToolOutput};
 use crate::requests::call_options;
+use crate::types::Cib;
 use crate::xml::{XmlOut, to_node};
 use capi_ffi::pacemaker::{CText, entry, results};
 use capi_ffi::{Handle, In, Text};

@@ -1,25 +1,28 @@
-//! `cib_t`, the state behind it, and the trait for what differs between a local manager, a remote one and a file.
+//! The state behind a `cib_t`, and the trait for what differs between a local manager, a remote one and a file.
 //!
 //! Callers read the fields of `cib_t`, and a callback may free it at any time. So the library works on a shared [`Connection`],
 //! which outlives the structure and then counts as disconnected. The connection owns whatever the public fields point to.
 
 use crate::codes::{EINVAL, ENOTCONN, UNSUPPORTED};
-use crate::notifications::Subscribers;
-use crate::types::{Delegate, OpCallback, Operations, purpose, state, variant};
+use crate::subscribers::Subscribers;
+use crate::types::{Cib, Delegate, Dnotify, OpCallback, Operations, purpose, state, variant};
 use crate::xml::{Tree, XmlOut, to_node};
-use crate::{methods, replies, transaction};
-use capi_ffi::pacemaker::call;
+use capi_ffi::pacemaker::{log, results};
 use capi_ffi::{Backlink, Object, Text};
-use core_messages::cib::{CallOptions, Command};
+use core_messages::cib::{CallOptions, Command, Operation};
 use core_xml::Document;
 use glib_sys::GList;
 use pacemaker_client::CallId;
 use std::any::Any;
 use std::cell::{Cell, RefCell};
-use std::ffi::{CString, c_char, c_int, c_uint, c_void};
+use std::ffi::{CString, c_char, c_int, c_uint};
 use std::ptr::{null, null_mut};
 use std::rc::Rc;
-use sys_xml::node::XmlNode;
+use sys_cib::CibFile;
+
+/// The result without a transaction. `pcmk_rc_no_transaction` has no legacy code of its own.
+pub(crate) const NO_TRANSACTION: c_int = -results::ERR_GENERIC;
+pub(crate) const NO_TRANSACTION_TEXT: &str = "No active transaction found";
 
 /// One way to reach a CIB. Results are 0 or a negative code.
 pub(crate) trait Variant: Any {
@@ -108,49 +111,12 @@ impl Outcome {
     }
 }
 
-/// A caller's function for the end of a connection, which gets the `cib_t`. Only C callers create one.
-#[repr(transparent)]
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Dnotify(unsafe extern "C-unwind" fn(*mut c_void));
-
-impl Dnotify {
-    /// Calls the function, unless the `cib_t` has been freed.
-    pub(crate) fn call(self, cib: &Connection) {
-        let object = cib.as_ptr();
-        if !object.is_null() {
-            // SAFETY: `set_connection_dnotify()` in crm/cib/cib_types.h: the argument is the `cib_t`, which still exists
-            call(|| unsafe { self.0(object.cast()) });
-        }
-    }
-}
-
-/// `cib_t`, followed by the fields that 2.1.5 lacks. Callers may read all fields, and set `call_timeout`.
-#[repr(C)]
-#[derive(Debug)]
-pub(crate) struct Cib {
-    state: u32,
-    purpose: u32,
-    variant: u32,
-    call_id: c_int,
-    /// Seconds.
-    call_timeout: c_int,
-    /// From `Rc::into_raw`.
-    connection: *const Connection,
-    delegate: Option<Delegate>,
-    notify_list: *mut GList,
-    #[cfg(not(pacemaker_3))]
-    op_callback: Option<OpCallback>,
-    cmds: Box<Operations>,
-    transaction: *mut XmlNode,
-    user: *const c_char,
-}
-
 // SAFETY: `Connection::create` stores a share in the field, and only `Connection::free` releases it
 unsafe impl Object for Cib {
     type State = Connection;
 
     fn state(&self) -> *const Connection {
-        self.connection
+        self.connection.cast()
     }
 }
 
@@ -158,7 +124,7 @@ impl Cib {
     /// Returns the client's ids, or `None` without a variant.
     pub(crate) fn client_ids(&self) -> Option<ClientIds> {
         // SAFETY: the structure has a share of its connection, and no callback can free it here
-        Some(unsafe { &*self.connection }.variant()?.client_ids())
+        Some(unsafe { &*self.state() }.variant()?.client_ids())
     }
 }
 
@@ -175,10 +141,8 @@ pub(crate) struct Connection {
 }
 
 impl Connection {
-    /// Creates a disconnected `cib_t`. As upstream does, also removes all reply callbacks of the process.
-    pub(crate) fn create(variant: Option<Box<dyn Variant>>) -> Rc<Connection> {
-        replies::remove_all();
-
+    /// Creates a disconnected `cib_t` with these methods. It gets the `delegate` only if it has a variant.
+    pub(crate) fn create(variant: Option<Box<dyn Variant>>, methods: Operations, delegate: Delegate) -> Rc<Connection> {
         let kind = variant.as_ref().map_or(variant::UNDEFINED, |variant| variant.kind());
         let object = Box::into_raw(Box::new(Cib {
             state: state::DISCONNECTED,
@@ -187,11 +151,11 @@ impl Connection {
             call_id: 1,
             call_timeout: 0,
             connection: null(),
-            delegate: variant.is_some().then_some(methods::perform as Delegate),
+            delegate: variant.is_some().then_some(delegate),
             notify_list: null_mut(),
             #[cfg(not(pacemaker_3))]
             op_callback: None,
-            cmds: Box::new(methods::table(kind)),
+            cmds: Box::new(methods),
             transaction: null_mut(),
             user: null(),
         }));
@@ -204,7 +168,7 @@ impl Connection {
             transaction: Cell::default(),
             user: RefCell::default(),
         });
-        connection.object.set(|cib| &mut cib.connection, Rc::into_raw(Rc::clone(&connection)));
+        connection.object.set(|cib| &mut cib.connection, Rc::into_raw(Rc::clone(&connection)).cast());
         connection
     }
 
@@ -216,7 +180,7 @@ impl Connection {
         let object = self.object.take();
         if !object.is_null() {
             // SAFETY: the box and the share of `create`; `take` returns them only once
-            drop(unsafe { Rc::from_raw(Box::from_raw(object).connection) });
+            drop(unsafe { Rc::from_raw(Box::from_raw(object).state()) });
         }
         result
     }
@@ -250,10 +214,44 @@ impl Connection {
         if let Some(command) = &mut command {
             command.user = command.user.take().or_else(|| sys_os::variable("CIB_user"));
             if command.options.contains(CallOptions::TRANSACTION) {
-                return Outcome::Code(transaction::add(self, command));
+                return Outcome::Code(self.add_to_transaction(command));
             }
         }
         self.perform(command)
+    }
+
+    /// Adds a request to the open transaction. Returns 0 or a negative code.
+    fn add_to_transaction(&self, request: &Command) -> c_int {
+        if !self.is_signed_on() {
+            return ENOTCONN;
+        }
+        if self.kind() == variant::FILE && CibFile::operation_of(request).is_none() {
+            return UNSUPPORTED;
+        }
+
+        let message = request.document(self.next_call().0, "");
+        let (code, reason) = if !Operation::named(&request.operation).is_some_and(Operation::is_transactional) {
+            (-libc::EOPNOTSUPP, "Transactions do not support it")
+        } else if request.host.is_some() {
+            (-libc::EOPNOTSUPP, "It is for a specific node")
+        } else if let Some(mut requests) = self.replace_transaction(None) {
+            let is_added = requests.append(&message);
+            self.replace_transaction(Some(requests));
+            if is_added {
+                return 0;
+            }
+            (EINVAL, "Its data nests too deep")
+        } else {
+            (NO_TRANSACTION, NO_TRANSACTION_TEXT)
+        };
+
+        log!(
+            Error,
+            c"cib__extend_transaction",
+            "Failed to add '{}' operation to transaction: {reason}",
+            request.operation
+        );
+        code
     }
 
     /// Has the variant carry out a request as it is.

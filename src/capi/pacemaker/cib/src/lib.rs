@@ -30,6 +30,7 @@ mod replies;
 mod requests;
 mod schemas;
 mod session;
+mod subscribers;
 mod transaction;
 mod types;
 mod util;

@@ -1,8 +1,8 @@
 //! The table of a `cib_t`'s methods, and the methods that a [`Variant`] implements.
 
 use crate::codes::{EINVAL, ENOTCONN};
-use crate::connection::{Cib, Connection, Dnotify, Variant};
-use crate::types::{Operations, variant};
+use crate::connection::{Connection, Variant};
+use crate::types::{Cib, Dnotify, Operations, variant};
 use crate::xml::XmlOut;
 use crate::{notifications, replies, requests, transaction};
 use capi_ffi::pacemaker::entry;

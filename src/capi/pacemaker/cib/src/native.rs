@@ -4,10 +4,10 @@
 //! caller polls the descriptor itself, they are not delivered.
 
 use crate::codes::{ECOMM, EINVAL, ENOMSG, ENOTCONN, EPROTO};
-use crate::connection::{Cib, ClientIds, Connection, Dnotify, Outcome, Variant};
+use crate::connection::{ClientIds, Connection, Outcome, Variant};
 use crate::requests::is_consistent;
 use crate::session::{Registration, client_name, text_of};
-use crate::types::{purpose, state, variant};
+use crate::types::{Cib, Dnotify, purpose, state, variant};
 use crate::watch::{dispatch, watch};
 use crate::{notifications, replies};
 use capi_ffi::pacemaker::{HEADER_SIZE, Ipc, Watch, dispatch_events, entry, log, parse, results};
@@ -60,7 +60,7 @@ impl Variant for Native {
 
         // The callback for a lost connection is called for a sign-off, too.
         if was_watched && let Some(notify) = self.dnotify.get() {
-            notify.call(cib);
+            notify.call(cib.as_ptr());
         }
         0
     }
@@ -118,7 +118,7 @@ impl Variant for Native {
         cib.set_state(state::DISCONNECTED);
 
         if let Some(notify) = self.dnotify.get() {
-            notify.call(cib);
+            notify.call(cib.as_ptr());
         }
     }
 }

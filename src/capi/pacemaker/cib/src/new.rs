@@ -1,11 +1,12 @@
 //! Functions that create and free connections to the CIB.
 
-use crate::connection::{Cib, Connection, Variant};
+use crate::connection::{Connection, Variant};
 use crate::disk::log_lines;
 use crate::file::FileCib;
 use crate::native::Native;
 use crate::remote::RemoteCib;
-use crate::{notifications, replies};
+use crate::types::{Cib, variant::UNDEFINED};
+use crate::{methods, notifications, replies};
 use capi_ffi::pacemaker::{entry, malloc_bytes};
 use capi_ffi::{Handle, Text};
 use core_types::paths;
@@ -17,8 +18,16 @@ use std::path::{Path, PathBuf};
 use std::ptr::null_mut;
 use std::rc::Rc;
 
+/// Creates a disconnected `cib_t`. As upstream does, also removes all reply callbacks of the process.
+fn new_connection(variant: Option<Box<dyn Variant>>) -> Rc<Connection> {
+    replies::remove_all();
+
+    let kind = variant.as_ref().map_or(UNDEFINED, |variant| variant.kind());
+    Connection::create(variant, methods::table(kind), methods::perform)
+}
+
 fn create(variant: impl Variant) -> *mut Cib {
-    Connection::create(Some(Box::new(variant))).as_ptr()
+    new_connection(Some(Box::new(variant))).as_ptr()
 }
 
 /// Creates the `cib_t` that the environment selects: a shadow CIB, a file, another host's manager, or by default this host's
@@ -35,7 +44,7 @@ pub(crate) fn from_environment() -> Rc<Connection> {
     } else {
         Box::new(Native::default())
     };
-    Connection::create(Some(variant))
+    new_connection(Some(variant))
 }
 
 /// Returns the path of a shadow CIB.
@@ -95,7 +104,7 @@ unsafe extern "C-unwind" fn cib_new_no_shadow() -> *mut Cib {
 #[entry(on_panic = null_mut(), exported_if = not(pacemaker_3))]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn cib_new_variant() -> *mut Cib {
-    Connection::create(None).as_ptr()
+    new_connection(None).as_ptr()
 }
 
 /// Creates a connection to this host's manager.

@@ -4,9 +4,9 @@
 
 use crate::attributes::Caller;
 use crate::codes::{EINVAL, ENOMSG, ENXIO};
-use crate::connection::Cib;
 use crate::printer::Printer;
 use crate::requests::local_command;
+use crate::types::Cib;
 use capi_ffi::pacemaker::{entry, log, malloc_text, results};
 use capi_ffi::{Handle, Out, Text, write_optional};
 use core_cib::attribute::{Location, Node};

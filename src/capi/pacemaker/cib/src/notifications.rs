@@ -1,79 +1,15 @@
 //! A connection's callbacks for events, such as changes of the CIB.
 
 use crate::codes::{EINVAL, UNSUPPORTED};
-use crate::connection::{Cib, Connection, Variant};
-use crate::types::{NotifyCallback, variant};
+use crate::connection::{Connection, Variant};
+use crate::subscribers::NotifyClient;
+use crate::types::{Cib, NotifyCallback, variant};
 use capi_ffi::pacemaker::{c_text, call, entry, log};
 use capi_ffi::{Handle, In, Text};
 use core_messages::cib::SUBTYPE;
-use glib_sys::GList;
-use std::cell::{Cell, RefCell};
-use std::cmp::Ordering;
 use std::ffi::{CStr, c_int};
-use std::ptr::null_mut;
 use std::rc::Rc;
 use sys_xml::live::Node;
-
-/// `cib_notify_client_t`.
-#[repr(C)]
-#[derive(Clone, Copy, Debug)]
-struct NotifyClient {
-    /// The caller keeps it only until the callback is removed.
-    event: Text<'static>,
-    object_id: Text<'static>,
-    object_type: Text<'static>,
-    callback: Option<NotifyCallback>,
-}
-
-impl NotifyClient {
-    fn new(event: Text<'static>, callback: Option<NotifyCallback>) -> NotifyClient {
-        NotifyClient { event, object_id: Text::NULL, object_type: Text::NULL, callback }
-    }
-
-    /// Compares by event, and then by the callback's address. A client without an event equals all others.
-    fn compare(&self, other: &NotifyClient) -> Ordering {
-        let key = |client: &Self| Some((client.event.get()?, client.callback.map(|callback| callback as usize)));
-        key(self).zip(key(other)).map_or(Ordering::Equal, |(own, other)| own.cmp(&other))
-    }
-}
-
-/// A connection's callbacks, the oldest first.
-#[derive(Default)]
-pub(crate) struct Subscribers {
-    clients: RefCell<Vec<Rc<NotifyClient>>>,
-    /// The same for the field `notify_list`, which callers may only read.
-    list: Cell<*mut GList>,
-}
-
-impl Subscribers {
-    fn has(&self, is_wanted: impl Fn(&Rc<NotifyClient>) -> bool) -> bool {
-        self.clients.borrow().iter().any(is_wanted)
-    }
-
-    fn has_event(&self, event: Text) -> bool {
-        self.has(|client| client.event.get() == event.get())
-    }
-
-    /// Changes the callbacks, and returns their new list.
-    fn change(&self, change: impl FnOnce(&mut Vec<Rc<NotifyClient>>)) -> *mut GList {
-        let mut clients = self.clients.borrow_mut();
-        change(&mut clients);
-
-        // SAFETY: GLib's lists start as null, and never read their items; only this function has the old list
-        unsafe {
-            let prepend =
-                |list, client: &Rc<NotifyClient>| glib_sys::g_list_prepend(list, Rc::as_ptr(client).cast_mut().cast());
-            glib_sys::g_list_free(self.list.replace(clients.iter().rfold(null_mut(), prepend)));
-        }
-        self.list.get()
-    }
-}
-
-impl Drop for Subscribers {
-    fn drop(&mut self) {
-        self.change(Vec::clear);
-    }
-}
 
 /// Removes a connection's callbacks.
 pub(crate) fn remove_all(cib: &Connection) {
@@ -82,7 +18,7 @@ pub(crate) fn remove_all(cib: &Connection) {
 
 /// Passes a notification to the callbacks for its event, as long as `is_live` returns true.
 pub(crate) fn deliver(cib: &Connection, message: Option<Node>, is_live: &dyn Fn() -> bool) {
-    let clients = cib.subscribers().clients.borrow().clone();
+    let clients = cib.subscribers().all();
     for client in clients {
         // An earlier callback may have removed this one.
         if is_live() && cib.subscribers().has(|other| Rc::ptr_eq(other, &client)) {

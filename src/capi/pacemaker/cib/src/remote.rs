@@ -4,10 +4,10 @@
 //! carries asynchronous requests, their replies and events. Each one needs a login with user name and password.
 
 use crate::codes::{EINVAL, ENOMSG, ENOTCONN, EPROTO};
-use crate::connection::{Cib, ClientIds, Connection, Outcome, Variant};
+use crate::connection::{ClientIds, Connection, Outcome, Variant};
 use crate::printer::{Printer, ToolOutput};
 use crate::session::{Registration, client_name, text_of};
-use crate::types::variant;
+use crate::types::{Cib, variant};
 use crate::watch::{dispatch, watch};
 use capi_ffi::pacemaker::{Remote, Watch, entry, is_unwinding, log, log_remote, parse, results};
 use capi_ffi::{Handle, Text};

@@ -3,8 +3,8 @@
 //! As in upstream's library, they belong to the process, and are found by the call's id, whatever connection the call used. No lock
 //! is held during a caller's callback.
 
-use crate::connection::{Cib, Connection};
-use crate::types::{CallCallback, FreeFunction};
+use crate::connection::Connection;
+use crate::types::{CallCallback, Cib, FreeFunction};
 use crate::xml::message_field;
 use capi_ffi::pacemaker::{c_callback, call as call_user, entry, log, results};
 use capi_ffi::{Handle, Lock, Text};

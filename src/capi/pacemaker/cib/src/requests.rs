@@ -1,8 +1,7 @@
 //! The methods of `cib_api_operations_t` that make a request. Each returns its result, or the call id of an asynchronous request.
 
 use crate::codes::EINVAL;
-use crate::connection::Cib;
-use crate::types::Operations;
+use crate::types::{Cib, Operations};
 use crate::xml::{XmlOut, read, to_node};
 use capi_ffi::pacemaker::entry;
 use capi_ffi::{Handle, Text};

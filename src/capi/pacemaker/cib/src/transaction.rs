@@ -2,52 +2,19 @@
 //!
 //! Counterpart: parts of `lib/cib/cib_client.c` and `cib_utils.c` (since 2.1.7). Nothing is sent before the commit.
 
-use crate::codes::{EINVAL, ENOTCONN, UNSUPPORTED};
-use crate::connection::{Cib, Connection};
+use crate::codes::EINVAL;
+use crate::connection::{NO_TRANSACTION, NO_TRANSACTION_TEXT};
 use crate::requests::command;
-use crate::types::variant;
+use crate::types::Cib;
 use crate::xml::Tree;
 use capi_ffi::Handle;
 use capi_ffi::pacemaker::{entry, log, results};
 use core_messages::cib::{Command, Operation, TRANSACTION};
 use core_xml::Document;
 use std::ffi::c_int;
-use sys_cib::CibFile;
 
 /// `-pcmk_err_already`.
 const ALREADY: c_int = -215;
-/// The result without a transaction. `pcmk_rc_no_transaction` has no legacy code of its own.
-const NO_TRANSACTION: c_int = -results::ERR_GENERIC;
-const NO_TRANSACTION_TEXT: &str = "No active transaction found";
-
-/// Adds a request to the open transaction. Returns 0 or a negative code.
-pub(crate) fn add(cib: &Connection, request: &Command) -> c_int {
-    if !cib.is_signed_on() {
-        return ENOTCONN;
-    }
-    if cib.kind() == variant::FILE && CibFile::operation_of(request).is_none() {
-        return UNSUPPORTED;
-    }
-
-    let message = request.document(cib.next_call().0, "");
-    let (code, reason) = if !Operation::named(&request.operation).is_some_and(Operation::is_transactional) {
-        (-libc::EOPNOTSUPP, "Transactions do not support it")
-    } else if request.host.is_some() {
-        (-libc::EOPNOTSUPP, "It is for a specific node")
-    } else if let Some(mut requests) = cib.replace_transaction(None) {
-        let is_added = requests.append(&message);
-        cib.replace_transaction(Some(requests));
-        if is_added {
-            return 0;
-        }
-        (EINVAL, "Its data nests too deep")
-    } else {
-        (NO_TRANSACTION, NO_TRANSACTION_TEXT)
-    };
-
-    log!(Error, c"cib__extend_transaction", "Failed to add '{}' operation to transaction: {reason}", request.operation);
-    code
-}
 
 /// Opens a transaction (`init_transaction()`). Fails if one is open.
 #[entry(on_panic = EINVAL)]

@@ -1,11 +1,11 @@
-//! The enumerations, callbacks and methods of `crm/cib/cib_types.h`.
+//! `cib_t`, and the enumerations, callbacks and methods of `crm/cib/cib_types.h`.
 
-use crate::connection::{Cib, Dnotify};
 use crate::xml::XmlOut;
+use capi_ffi::pacemaker::call;
 use capi_ffi::{Handle, In, Out, Text};
-use glib_sys::gboolean;
+use glib_sys::{GList, gboolean};
 use std::ffi::{c_char, c_int, c_uint, c_void};
-use sys_xml::live::Node;
+use sys_xml::{live::Node, node::XmlNode};
 
 /// `enum cib_variant`.
 pub(crate) mod variant {
@@ -38,6 +38,42 @@ pub(crate) type NotifyCallback = extern "C-unwind" fn(Text, Option<Node>);
 pub(crate) type CallCallback = unsafe extern "C-unwind" fn(Option<Node>, c_int, c_int, Option<Node>, *mut c_void);
 /// A function that frees a caller's data.
 pub(crate) type FreeFunction = unsafe extern "C-unwind" fn(*mut c_void);
+
+/// A caller's function for the end of a connection, which gets the `cib_t`. Only C callers create one.
+#[repr(transparent)]
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Dnotify(unsafe extern "C-unwind" fn(*mut c_void));
+
+impl Dnotify {
+    /// Calls the function, unless the `cib_t` has been freed and is null.
+    pub(crate) fn call(self, object: *mut Cib) {
+        if !object.is_null() {
+            // SAFETY: `set_connection_dnotify()` in crm/cib/cib_types.h: the argument is the `cib_t`, which still exists
+            call(|| unsafe { self.0(object.cast()) });
+        }
+    }
+}
+
+/// `cib_t`, followed by the fields that 2.1.5 lacks. Callers may read all fields, and set `call_timeout`.
+#[repr(C)]
+#[derive(Debug)]
+pub(crate) struct Cib {
+    pub(crate) state: u32,
+    pub(crate) purpose: u32,
+    pub(crate) variant: u32,
+    pub(crate) call_id: c_int,
+    /// Seconds.
+    pub(crate) call_timeout: c_int,
+    /// A share of the `Connection`. Only its module uses the fields.
+    pub(crate) connection: *const c_void,
+    pub(crate) delegate: Option<Delegate>,
+    pub(crate) notify_list: *mut GList,
+    #[cfg(not(pacemaker_3))]
+    pub(crate) op_callback: Option<OpCallback>,
+    pub(crate) cmds: Box<Operations>,
+    pub(crate) transaction: *mut XmlNode,
+    pub(crate) user: *const c_char,
+}
 
 /// The function that carries out requests: connection, operation, host, section, data, output, options, user.
 pub(crate) type Delegate =

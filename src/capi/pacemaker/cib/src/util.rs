@@ -1,10 +1,10 @@
 //! Functions for versions, patchsets and empty CIBs, and shortcuts for connecting and querying.
 
 use crate::codes::ENOTCONN;
-use crate::connection::{Cib, Connection, Outcome};
+use crate::connection::{Connection, Outcome};
 use crate::requests::local_command;
 use crate::session::system_name;
-use crate::types::purpose;
+use crate::types::{Cib, purpose};
 use crate::xml::{Tree, message_field, read, to_node};
 use crate::{new, schemas};
 use capi_ffi::pacemaker::{Logger, c_text, entry, log, results};

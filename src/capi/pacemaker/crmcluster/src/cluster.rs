@@ -1,9 +1,8 @@
 //! The functions that connect and disconnect the caller's structure. 3.0 hides most of its fields.
 
 use crate::{
-    callbacks::{Callbacks, Deliver, Destroy, GroupChange},
     connection,
-    foreign::{Cluster, Owner},
+    foreign::{Callbacks, Cluster, Deliver, Destroy, GroupChange, Owner},
     layer::is_corosync,
 };
 use capi_ffi::{In, entry, log, pacemaker::allocate};

@@ -3,9 +3,8 @@
 //! However a connection ends, its source and its handle are gone before the owner's `destroy` runs, so that may connect again.
 
 use crate::{
-    callbacks::Destroy,
     cpg::Cpg,
-    foreign::{self, GroupName, Handle, Owner, SourceCallbacks},
+    foreign::{self, Destroy, GroupName, Handle, Owner, SourceCallbacks},
     process_wide::ProcessWide,
 };
 use capi_ffi::{call, entry, log, pacemaker::Source};
@@ -42,7 +41,7 @@ pub(crate) struct Connection {
     #[cfg(not(pacemaker_3))]
     pub(crate) node: u32,
     #[cfg(not(pacemaker_3))]
-    pub(crate) deliver: Option<crate::callbacks::Deliver>,
+    pub(crate) deliver: Option<foreign::Deliver>,
     destroy: Option<Destroy>,
     /// The `mainloop_io_t`.
     source: *mut c_void,
@@ -62,7 +61,7 @@ fn group_name(program: &str) -> GroupName {
 pub(crate) fn join(owner: Owner) -> Option<Connection> {
     let callbacks = owner.callbacks.get();
     #[cfg(not(pacemaker_3))]
-    let callbacks = crate::callbacks::sizes::noted(callbacks);
+    let callbacks = sizes::noted(callbacks);
 
     let cpg = Cpg::open(callbacks, ATTEMPTS)?;
     #[cfg(not(pacemaker_3))]
@@ -179,5 +178,43 @@ unsafe extern "C-unwind" fn on_end(serial: gpointer) {
     if let Some(connection) = take(|connection| connection.serial == serial.addr()) {
         connection.close();
         connection.call_destroy();
+    }
+}
+
+/// Notes the size of each message. `pcmk_message_common_cs()` is not given it, and must not trust the sender.
+#[cfg(not(pacemaker_3))]
+pub(crate) mod sizes {
+    use super::{GroupName, Handle, ProcessWide, c_void, find};
+    use crate::foreign::{Callbacks, Deliver};
+
+    /// The address and the size of the message that a callback has now.
+    static DELIVERED: ProcessWide<(*const c_void, usize)> = ProcessWide::new((std::ptr::null(), 0));
+
+    /// Returns callbacks that note the size, and then pass the message to their connection's own function.
+    pub(crate) fn noted(callbacks: Callbacks) -> Callbacks {
+        Callbacks { deliver: callbacks.deliver.and(Some(Deliver(deliver))), ..callbacks }
+    }
+
+    /// Returns the size of a message that is being delivered.
+    pub(crate) fn of(message: *const c_void) -> Option<usize> {
+        DELIVERED.with(|(delivered, size)| (*delivered == message).then_some(*size))
+    }
+
+    /// Passes a message to the user's callback. It owns nothing, so that exceptions may pass through it.
+    unsafe extern "C-unwind" fn deliver(
+        handle: Handle,
+        group: *const GroupName,
+        node: u32,
+        pid: u32,
+        message: *mut c_void,
+        size: usize,
+    ) {
+        let connection = find(|connection| connection.handle == handle);
+        if let Some(Deliver(deliver)) = connection.and_then(|found| found.deliver) {
+            let outer = DELIVERED.with(|current| std::mem::replace(current, (message, size)));
+            // SAFETY: both functions are a `cpg_deliver_fn_t`, and libcpg's arguments are unchanged
+            unsafe { deliver(handle, group, node, pid, message, size) };
+            DELIVERED.with(|current| *current = outer);
+        }
     }
 }

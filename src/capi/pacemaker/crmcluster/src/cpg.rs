@@ -1,7 +1,6 @@
 //! A connection to corosync that is in no group yet.
 
-use crate::callbacks::Callbacks;
-use crate::foreign::{self, Handle};
+use crate::foreign::{self, Callbacks, Handle};
 use capi_ffi::log;
 use core_types::CsError;
 use pacemaker_client::cluster::retry_while_busy;

@@ -1,7 +1,8 @@
 //! The parts of libcpg and libcrmcommon that the library uses (`corosync/cpg.h`, `crm/common/`).
+//!
+//! Only C callers create the callbacks here, so each is what its header says.
 
-use crate::callbacks::{Callbacks, Destroy};
-use capi_ffi::Out;
+use capi_ffi::{Out, call};
 use glib_sys::gpointer;
 use std::{
     cell::Cell,
@@ -12,6 +13,53 @@ use std::{
 
 /// `cpg_handle_t`. 0 is none.
 pub(crate) type Handle = u64;
+
+/// A `cpg_deliver_fn_t`.
+#[repr(transparent)]
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Deliver(
+    pub(crate) unsafe extern "C-unwind" fn(Handle, *const GroupName, u32, u32, *mut c_void, usize),
+);
+
+/// A `cpg_confchg_fn_t`, which only libcpg calls.
+#[repr(transparent)]
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct GroupChange(
+    unsafe extern "C-unwind" fn(
+        Handle,
+        *const GroupName,
+        *const Address,
+        usize,
+        *const Address,
+        usize,
+        *const Address,
+        usize,
+    ),
+);
+
+/// `struct cpg_address`.
+#[repr(C)]
+struct Address([u8; 0]);
+
+/// `cpg_callbacks_t`.
+#[repr(C)]
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Callbacks {
+    pub(crate) deliver: Option<Deliver>,
+    pub(crate) change: Option<GroupChange>,
+}
+
+/// The function for the end of a connection.
+#[repr(transparent)]
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Destroy(unsafe extern "C-unwind" fn(gpointer));
+
+impl Destroy {
+    pub(crate) fn call(self, owner: Owner) {
+        // SAFETY: `destroy` in crm/cluster.h: its argument is the caller's structure
+        call(|| unsafe { self.0(owner.as_ptr().cast()) });
+    }
+}
 
 /// `crm_cluster_t` or `pcmk_cluster_t`. Callers may allocate it themselves.
 #[repr(C)]

@@ -1,9 +1,8 @@
 //! The id of the local node, and the names of nodes according to corosync.
 
 use crate::{
-    callbacks::Callbacks,
     cpg::Cpg,
-    foreign::{self, Handle},
+    foreign::{self, Callbacks, Handle},
     layer::is_corosync,
 };
 use capi_ffi::{

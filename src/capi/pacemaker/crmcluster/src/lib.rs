@@ -8,7 +8,6 @@
 //! All exported functions have one contract: each argument is what its type says, and only one thread at a time uses the
 //! library.
 
-mod callbacks;
 mod cluster;
 mod connection;
 mod cpg;

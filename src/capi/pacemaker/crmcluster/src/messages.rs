@@ -2,8 +2,8 @@
 //! or there is no connection.
 
 use crate::{
-    callbacks::sizes,
     connection,
+    connection::sizes,
     foreign::{Handle, system_name},
     identity::{local_id, local_name},
     nodes,

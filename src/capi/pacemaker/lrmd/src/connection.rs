@@ -1,11 +1,10 @@
 //! A connection to an executor: joins a session of `pacemaker_client` with a transport, converts its errors to C's, and passes its
 //! events to callbacks. The session is only borrowed for single steps, and never while a transport waits or a callback runs.
 
-use crate::events::EventCallback;
-use crate::types::{Event, Lrmd, ProxyCallback};
+use crate::types::{Event, EventCallback, Lrmd, Operations, ProxyCallback};
 use crate::xml;
 use capi_ffi::pacemaker::{call, log, results};
-use capi_ffi::{Backlink, Out, write_optional};
+use capi_ffi::{Backlink, Object, Out, write_optional};
 use core_messages::executor::rc_of;
 use core_types::Release;
 use core_xml::{Document, Form};
@@ -62,6 +61,29 @@ pub(crate) struct Connection {
     /// The remote node's name in the cluster.
     remote_name: Option<CString>,
     transport: Rc<dyn Transport>,
+}
+
+impl Lrmd {
+    /// Creates the structure, which keeps a share of its connection.
+    pub(crate) fn new(operations: Operations, connection: Rc<Connection>) -> Lrmd {
+        Lrmd { operations: Some(Box::new(operations)), connection: Rc::into_raw(connection).cast() }
+    }
+}
+
+// SAFETY: the field has the share from `new` until `drop`
+unsafe impl Object for Lrmd {
+    type State = Connection;
+
+    fn state(&self) -> *const Connection {
+        self.connection.cast()
+    }
+}
+
+impl Drop for Lrmd {
+    fn drop(&mut self) {
+        // SAFETY: the share from `new`
+        drop(unsafe { Rc::from_raw(self.state()) });
+    }
 }
 
 impl Connection {

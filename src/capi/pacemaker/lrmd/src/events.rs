@@ -1,35 +1,12 @@
 //! Creates events from notifications, and copies and frees them for callers.
 
 use crate::types::{Event, EventTime, event};
-use capi_ffi::pacemaker::{Owned, OwnedTable, OwnedText, call, entry, hand_over};
+use capi_ffi::pacemaker::{Owned, OwnedTable, OwnedText, entry, hand_over};
 use capi_ffi::{In, InOut, Text};
 use core_messages::executor::ResultNotice;
 use pacemaker_client::executor;
 use std::ffi::{CStr, c_int, c_uint};
-use std::mem::{ManuallyDrop, swap};
 use std::ptr::null_mut;
-
-/// A callback for events. Only C callers create one.
-#[repr(transparent)]
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct EventCallback(unsafe extern "C-unwind" fn(*mut Event));
-
-impl EventCallback {
-    /// Calls the callback, and then frees the event.
-    pub(crate) fn report(self, mut event: Event) {
-        // The callback only borrows the names, so it may point their fields elsewhere. It therefore gets a shallow copy.
-        // SAFETY: the copy is never dropped, so each string and the table keep one owner
-        let mut lent = ManuallyDrop::new(unsafe { std::ptr::read(&raw const event) });
-        let pointer = &raw mut *lent;
-        // SAFETY: a `lrmd_event_callback`, by the type's invariant; the event lives until it returns
-        call(|| unsafe { (self.0)(pointer) });
-
-        // It may have taken or replaced these, so only what it has left is ours to free.
-        swap(&mut event.output, &mut lent.output);
-        swap(&mut event.exit_reason, &mut lent.exit_reason);
-        swap(&mut event.parameters, &mut lent.parameters);
-    }
-}
 
 impl Event {
     /// Creates an event of this kind without further data. `remote_name` is the remote node, or `None` for the local executor.

@@ -1,8 +1,7 @@
 //! The operations of an `lrmd_t` (`lrmd_api_operations_t`).
 
 use crate::connection::{EINVAL, ENOTCONN};
-use crate::events::EventCallback;
-use crate::types::{Lrmd, OperationInfo, Operations, ResourceInfo};
+use crate::types::{EventCallback, Lrmd, OperationInfo, Operations, ResourceInfo};
 use crate::{agents, foreign, metadata};
 use capi_ffi::pacemaker::{Chain, KeyValue, Owned, Table, entry, hand_over, log, results, to_glist};
 use capi_ffi::{Handle, Out, Text};

@@ -1,12 +1,10 @@
 //! The structures of `crm/lrmd.h`.
 
-use crate::connection::Connection;
-use crate::events::EventCallback;
-use capi_ffi::pacemaker::{Chain, KeyValue, Link, OwnedTable, OwnedText};
-use capi_ffi::{Handle, InOut, Object, Out, Text};
+use capi_ffi::pacemaker::{Chain, KeyValue, Link, OwnedTable, OwnedText, call};
+use capi_ffi::{Handle, InOut, Out, Text};
 use glib_sys::GList;
 use std::ffi::{CStr, c_int, c_uint, c_void};
-use std::rc::Rc;
+use std::mem::{ManuallyDrop, swap};
 use sys_xml::node::XmlNode;
 
 /// `enum lrmd_callback_event`.
@@ -25,6 +23,28 @@ pub(crate) mod event {
 pub(crate) type EventTime = c_uint;
 #[cfg(pacemaker_3)]
 pub(crate) type EventTime = libc::time_t;
+
+/// A callback for events. Only C callers create one.
+#[repr(transparent)]
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct EventCallback(unsafe extern "C-unwind" fn(*mut Event));
+
+impl EventCallback {
+    /// Calls the callback, and then frees the event.
+    pub(crate) fn report(self, mut event: Event) {
+        // The callback only borrows the names, so it may point their fields elsewhere. It therefore gets a shallow copy.
+        // SAFETY: the copy is never dropped, so each string and the table keep one owner
+        let mut lent = ManuallyDrop::new(unsafe { std::ptr::read(&raw const event) });
+        let pointer = &raw mut *lent;
+        // SAFETY: a `lrmd_event_callback`, by the type's invariant; the event lives until it returns
+        call(|| unsafe { (self.0)(pointer) });
+
+        // It may have taken or replaced these, so only what it has left is ours to free.
+        swap(&mut event.output, &mut lent.output);
+        swap(&mut event.exit_reason, &mut lent.exit_reason);
+        swap(&mut event.parameters, &mut lent.parameters);
+    }
+}
 
 /// A callback for messages of a remote node's clients. The second parameter is the caller's data.
 pub(crate) type ProxyCallback = unsafe extern "C-unwind" fn(*mut Lrmd, *mut c_void, *mut XmlNode);
@@ -144,28 +164,6 @@ pub(crate) struct Operations {
 #[derive(Debug)]
 pub(crate) struct Lrmd {
     pub(crate) operations: Option<Box<Operations>>,
-    connection: *const Connection,
-}
-
-impl Lrmd {
-    /// Creates the structure, which keeps a share of its connection.
-    pub(crate) fn new(operations: Operations, connection: Rc<Connection>) -> Lrmd {
-        Lrmd { operations: Some(Box::new(operations)), connection: Rc::into_raw(connection) }
-    }
-}
-
-// SAFETY: the private field has the share from `new` until `drop`
-unsafe impl Object for Lrmd {
-    type State = Connection;
-
-    fn state(&self) -> *const Connection {
-        self.connection
-    }
-}
-
-impl Drop for Lrmd {
-    fn drop(&mut self) {
-        // SAFETY: the share from `new`
-        drop(unsafe { Rc::from_raw(self.connection) });
-    }
+    /// A share of the `Connection`. Only its module uses this.
+    pub(crate) connection: *const c_void,
 }

@@ -7,9 +7,9 @@
 use crate::callbacks::{Callbacks, Registration};
 use crate::notifications::Notifications;
 use crate::results::legacy_code;
-use crate::types::{Stonith, state};
+use crate::types::{Functions, Stonith, state};
 use capi_ffi::pacemaker::{Ipc, Source, Watch, Watched, dispatch_events, log, parse, results};
-use capi_ffi::{Backlink, Out, write_optional};
+use capi_ffi::{Backlink, Object, Out, write_optional};
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{self, Call, FenceResult, Notification, Options, Request, code};
 use core_xml::Form;
@@ -41,6 +41,36 @@ pub(crate) struct Client {
     is_delivering: Cell<bool>,
     pub(crate) callbacks: Callbacks,
     pub(crate) notifications: Notifications,
+}
+
+impl Stonith {
+    /// Creates a disconnected structure, which keeps a share of its client.
+    pub(crate) fn new(functions: Functions, client: Rc<Client>) -> Stonith {
+        Stonith {
+            state: state::DISCONNECTED,
+            call_id: 1,
+            #[cfg(not(pacemaker_3))]
+            call_timeout: 0,
+            client: Rc::into_raw(client).cast(),
+            functions: Some(Box::new(functions)),
+        }
+    }
+}
+
+// SAFETY: the field has the share from `new` until `drop`
+unsafe impl Object for Stonith {
+    type State = Client;
+
+    fn state(&self) -> *const Client {
+        self.client.cast()
+    }
+}
+
+impl Drop for Stonith {
+    fn drop(&mut self) {
+        // SAFETY: the share from `new`
+        drop(unsafe { Rc::from_raw(Object::state(self)) });
+    }
 }
 
 /// An IPC connection. The main loop's source shares it, so that it stays valid if a callback disconnects.

@@ -4,8 +4,8 @@
 //! disconnection, but subscriptions at the fencer do not.
 
 use crate::results::{legacy_code, to_c_result};
-use crate::types::{Event, Stonith};
-use capi_ffi::pacemaker::{c_text, call};
+use crate::types::{Event, EventCallback, Stonith};
+use capi_ffi::pacemaker::c_text;
 use capi_ffi::{Backlink, Text};
 use core_messages::fencer::{Details, FenceResult};
 use core_xml::Document;
@@ -15,11 +15,6 @@ use std::rc::Rc;
 
 /// The event that this library creates itself: the end of the connection.
 const DISCONNECTED: &str = "st_notify_disconnect";
-
-/// A callback for events. Only C callers create one.
-#[repr(transparent)]
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct EventCallback(unsafe extern "C-unwind" fn(*mut Stonith, *mut Event));
 
 /// The callbacks of a client, in the order of their registration.
 #[derive(Default)]
@@ -59,7 +54,7 @@ impl Notifications {
 
     /// Adds a callback. Returns false if the event already has it.
     pub(crate) fn add(&self, event: &str, callback: Option<EventCallback>) -> bool {
-        let address = |callback: Option<EventCallback>| callback.map(|callback| callback.0 as usize);
+        let address = |callback: Option<EventCallback>| callback.map(EventCallback::address);
         let mut all = self.0.borrow_mut();
         if all.iter().any(|each| each.event == event && address(each.callback) == address(callback)) {
             return false;
@@ -119,7 +114,5 @@ fn invoke_callback(st: &Backlink<Stonith>, operation: Option<&str>, details: &De
         client,
         result: Some(&result),
     };
-    let event = &raw mut event;
-    // SAFETY: a callback for events, by its type's invariant; the event lives until it returns
-    call(|| unsafe { (callback.0)(st.as_ptr(), event) });
+    callback.report(st, &mut event);
 }

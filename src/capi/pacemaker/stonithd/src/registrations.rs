@@ -4,8 +4,7 @@
 
 use crate::callbacks::{Recipient, Registration};
 use crate::client::EINVAL;
-use crate::notifications::EventCallback;
-use crate::types::{ResultCallback, Stonith};
+use crate::types::{EventCallback, ResultCallback, Stonith};
 use capi_ffi::pacemaker::{entry, log, results};
 use capi_ffi::{Handle, Text};
 use core_agents::Outcome;

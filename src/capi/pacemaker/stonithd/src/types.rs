@@ -1,11 +1,8 @@
 //! The structures of `crm/stonith-ng.h`.
 
-use crate::client::Client;
-use crate::notifications::EventCallback;
-use capi_ffi::pacemaker::{ActionResult, Chain, KeyValue, Link, OwnedText};
-use capi_ffi::{Handle, In, InOut, Object, Out, Text};
+use capi_ffi::pacemaker::{ActionResult, Chain, KeyValue, Link, OwnedText, call};
+use capi_ffi::{Backlink, Handle, In, InOut, Out, Text};
 use std::ffi::{c_int, c_long, c_uint, c_void};
-use std::rc::Rc;
 
 /// `enum stonith_state`.
 pub(crate) mod state {
@@ -16,6 +13,25 @@ pub(crate) mod state {
 /// A callback for the result of a call.
 pub(crate) type ResultCallback = unsafe extern "C-unwind" fn(*mut Stonith, *mut CallbackData);
 
+/// A callback for events. Only C callers create one.
+#[repr(transparent)]
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct EventCallback(unsafe extern "C-unwind" fn(*mut Stonith, *mut Event));
+
+impl EventCallback {
+    /// Returns the function's address, by which callbacks are compared.
+    pub(crate) fn address(self) -> usize {
+        self.0 as usize
+    }
+
+    /// Calls the callback.
+    pub(crate) fn report(self, st: &Backlink<Stonith>, event: &mut Event) {
+        let event = &raw mut *event;
+        // SAFETY: a callback for events, by the type's invariant; the event lives until it returns
+        call(|| unsafe { (self.0)(st.as_ptr(), event) });
+    }
+}
+
 /// `stonith_t`. Created by `stonith_api_new()`, freed by `stonith_api_delete()`. Callers may change its fields.
 #[repr(C)]
 #[derive(Debug)]
@@ -25,39 +41,10 @@ pub(crate) struct Stonith {
     pub(crate) call_id: c_int,
     /// Not used.
     #[cfg(not(pacemaker_3))]
-    call_timeout: c_int,
-    client: *const Client,
+    pub(crate) call_timeout: c_int,
+    /// A share of the `Client`. Only its module uses this.
+    pub(crate) client: *const c_void,
     pub(crate) functions: Option<Box<Functions>>,
-}
-
-impl Stonith {
-    /// Creates a disconnected structure, which keeps a share of its client.
-    pub(crate) fn new(functions: Functions, client: Rc<Client>) -> Stonith {
-        Stonith {
-            state: state::DISCONNECTED,
-            call_id: 1,
-            #[cfg(not(pacemaker_3))]
-            call_timeout: 0,
-            client: Rc::into_raw(client),
-            functions: Some(Box::new(functions)),
-        }
-    }
-}
-
-// SAFETY: the private field has the share from `new` until `drop`
-unsafe impl Object for Stonith {
-    type State = Client;
-
-    fn state(&self) -> *const Client {
-        self.client
-    }
-}
-
-impl Drop for Stonith {
-    fn drop(&mut self) {
-        // SAFETY: the share from `new`
-        drop(unsafe { Rc::from_raw(self.client) });
-    }
 }
 
 /// `stonith_callback_data_t`.

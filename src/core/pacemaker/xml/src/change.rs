@@ -10,8 +10,7 @@ use crate::{
     journal::{Deletion, Journal, Undo},
     node::{Attribute, Element, Kind, Marks},
     storage::{Content, Span},
-    tree::{Tracked, Tree},
-    walk::Step,
+    tree::{Step, Tracked, Tree},
 };
 use std::collections::HashSet;
 

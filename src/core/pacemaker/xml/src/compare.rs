@@ -10,8 +10,7 @@ use crate::{
     journal::Deletion,
     node::{Attribute, Element, Kind, Marks},
     rank_index::RankIndex,
-    tree::Tree,
-    walk::Step,
+    tree::{Step, Tree},
 };
 use std::{collections::HashMap, hash::Hash};
 

@@ -7,7 +7,6 @@ use crate::{
     journal::{Deletion, Journal},
     node::{Attribute, Element, Kind, Marks},
     storage::{Content, Entry, Node, Span, Storage},
-    tree::Tree,
 };
 use std::{collections::HashMap, sync::OnceLock};
 
@@ -17,7 +16,7 @@ pub struct Document {
     /// The nodes; `None` for released ones until their place is used again.
     nodes: Vec<Option<Node>>,
     free: Vec<Element>,
-    root: Element,
+    pub(crate) root: Element,
     /// Number of text nodes that are not released.
     pub(crate) texts: usize,
     pub(crate) storage: Storage,
@@ -39,14 +38,6 @@ impl Document {
     pub fn new(root: &str) -> Document {
         let mut document = Document::without_root(String::new());
         document.allocate(Kind::Element(root));
-        document
-    }
-
-    /// Copies a tree whose root is an element. Passes each element's copy with the original to `report`.
-    #[must_use]
-    pub fn copy_of<T: Tree>(tree: &T, report: impl FnMut(Element, T::Node)) -> Document {
-        let mut document = Document::without_root(String::new());
-        document.root = document.copy_reporting(tree, tree.root(), report);
         document
     }
 

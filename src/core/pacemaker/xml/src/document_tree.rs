@@ -4,12 +4,19 @@ use crate::{
     document::Document,
     journal::Deletion,
     node::{Attribute, Element, Kind, Marks},
-    tree::{Editable, Tracked, Tree},
-    walk::{Children, Walk},
+    tree::{Children, Editable, Tracked, Tree, Walk},
 };
 use std::borrow::Cow;
 
 impl Document {
+    /// Copies a tree whose root is an element. Passes each element's copy with the original to `report`.
+    #[must_use]
+    pub fn copy_of<T: Tree>(tree: &T, report: impl FnMut(Element, T::Node)) -> Document {
+        let mut document = Document::without_root(String::new());
+        document.root = document.copy_reporting(tree, tree.root(), report);
+        document
+    }
+
     /// Returns the children of every kind.
     #[must_use]
     pub fn children(&self, node: Element) -> Children<'_> {

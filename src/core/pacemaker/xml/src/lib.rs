@@ -30,7 +30,6 @@ mod text;
 mod tree;
 mod unescape;
 mod version;
-mod walk;
 mod xpath;
 
 pub use builder::{Limits, is_name, sanitize_id, sanitize_name};
@@ -56,7 +55,6 @@ pub use patchset::{
     v1_changes_configuration,
 };
 pub use text::{Attributes, Escapes, Form, text_of};
-pub use tree::{Editable, Tracked, Tree};
+pub use tree::{Children, Editable, Step, Tracked, Tree, Walk};
 pub use version::compare_versions;
-pub use walk::{Children, Step, Walk};
 pub use xpath::{Match, XPath, XPathError};

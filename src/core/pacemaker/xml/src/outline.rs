@@ -7,8 +7,7 @@ use crate::{
     node::{Kind, Marks},
     patchset::DIFFERENCE_MARKER,
     text::{Escapes, is_plain_text},
-    tree::{Tracked, Tree},
-    walk::Step,
+    tree::{Step, Tracked, Tree},
 };
 
 /// The layout of log lines.

@@ -16,8 +16,7 @@ use crate::{
         escape_standard_with_stand_ins,
     },
     node::{Element, Kind},
-    tree::Tree,
-    walk::Step,
+    tree::{Step, Tree},
 };
 use core_types::{Release, text::to_bytes};
 use std::borrow::Cow;

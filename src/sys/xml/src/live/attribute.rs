@@ -1,6 +1,6 @@
 //! Reads and changes the attributes of elements.
 
-use super::{Node, c_str, compare, rules::Intent};
+use super::{Node, c_str, compare, state::Intent};
 use crate::ffi;
 use core_xml::Marks;
 use std::{

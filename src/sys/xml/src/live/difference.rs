@@ -1,6 +1,6 @@
 //! Records the differences between two elements as tracked changes, after a comparison or a replacement.
 
-use super::{Node, Tracking, record::RemovedAttribute, rules::Intent, view::View};
+use super::{Node, Tracking, record::RemovedAttribute, state::Intent, view::View};
 use core_xml::{AttributeOrder, Deleted, Differences, Modified};
 
 /// Returns whether two nodes are elements with the same name and `id`.

@@ -1,7 +1,7 @@
 //! Lets core's code change the nodes of libxml2 in place, and undoes the changes if it fails.
 
 use super::{Node, Tracking, Values, view::View};
-use crate::{node::c_text, tree::build_nodes};
+use crate::tree::{build_nodes, c_text};
 use core_xml::{Attribute, Deletion, Editable, Kind, Marks, Tracked, Tree};
 use std::{borrow::Cow, ffi::CString};
 

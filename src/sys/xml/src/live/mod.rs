@@ -24,9 +24,8 @@ pub(crate) use view::View;
 
 pub use crate::tree::Values;
 use crate::{
-    ffi,
-    node::{self, XmlNode},
-    plain::Factory,
+    ffi::{self, xmlNode as XmlNode},
+    plain::{self, Factory},
     tree::{DEPTH_MAX, Tree, build_nodes},
 };
 use core_xml::Document;
@@ -386,7 +385,7 @@ impl Node {
         }
 
         // SAFETY: the caller's contract, passed on
-        unsafe { node::free(self.as_ptr()) };
+        unsafe { plain::free(self.as_ptr()) };
     }
 
     /// Frees this node with its content, but never its document. That is neither tracked nor checked.

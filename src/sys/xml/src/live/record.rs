@@ -7,7 +7,7 @@ use super::{
     Node,
     state::{Notes, State},
 };
-use crate::{ffi, node::XmlNode};
+use crate::ffi::{self, xmlNode as XmlNode};
 use core_xml::Deletion;
 use rustc_hash::FxHashMap;
 use std::{cell::OnceCell, collections::BTreeMap, ffi::CString};

@@ -5,21 +5,12 @@
 
 use super::{
     Node, Tracking,
-    state::{Notes, State},
+    state::{Intent, Notes, State},
     view::View,
 };
-use crate::node::c_text;
+use crate::tree::c_text;
 use core_cib::{Access, WriteRule, is_scaffolding};
 use core_xml::Marks;
-
-/// What is to happen to a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Intent {
-    /// It or an existing attribute is changed or deleted.
-    Change,
-    /// It gets another attribute. New elements may, until they are checked as a whole.
-    AddAttribute,
-}
 
 impl Node {
     /// Returns whether this node may be changed. If not, that counts as a refused change.

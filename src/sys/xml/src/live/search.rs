@@ -1,7 +1,7 @@
 //! libxml2's XPath, whose results C programs read themselves.
 
 use super::{Node, text::take_string};
-use crate::{ffi, node::XmlNode};
+use crate::ffi::{self, xmlNode as XmlNode};
 use rustc_hash::FxHashSet;
 use std::{
     ffi::{CStr, CString},

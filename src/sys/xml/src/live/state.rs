@@ -12,6 +12,15 @@ use std::{
     ptr::{null_mut, without_provenance_mut},
 };
 
+/// What is to happen to a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Intent {
+    /// It or an existing attribute is changed or deleted.
+    Change,
+    /// It gets another attribute. New elements may, until they are checked as a whole.
+    AddAttribute,
+}
+
 bitflags! {
     /// The state of a document whose changes were tracked or accepted.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,9 +1,8 @@
 //! A row of the table of cluster options together with the type of its value.
 
 use super::{
-    option::{ClusterOption, Daemon, Deprecation},
+    option::{ClusterOption, Daemon, Deprecation, adapt},
     syntax::Syntax,
-    table::adapt,
 };
 use core_types::{Change, Release};
 

@@ -132,3 +132,19 @@ impl ClusterOption {
         if release.has(Change::NewOptionNames) { self.new_name } else { None }
     }
 }
+
+const POLICIES_WITH_FENCE: &[&str] = &["stop", "freeze", "ignore", "demote", "suicide", "fence"];
+
+/// Returns an option with the default and the allowed values that it has in a release.
+pub(super) fn adapt(option: ClusterOption, release: Release) -> ClusterOption {
+    let option = ClusterOption { release, ..option };
+    let with_default = |is_on: bool| ClusterOption { default: if is_on { "true" } else { "false" }, ..option };
+    match option.name {
+        "concurrent-fencing" => with_default(release.fences_concurrently()),
+        "fence-remote-without-quorum" => with_default(!release.has(Change::RemoteFencingNeedsQuorum)),
+        "no-quorum-policy" if release.has(Change::QuorumPolicyFence) => {
+            ClusterOption { kind: Kind::Select(POLICIES_WITH_FENCE), ..option }
+        }
+        _ => option,
+    }
+}

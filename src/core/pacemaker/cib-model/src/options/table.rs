@@ -5,15 +5,13 @@ use super::{
     option::{
         ClusterOption,
         Daemon::{self, CibManager, Controller, Scheduler},
-        Deprecation, Kind,
+        Deprecation, adapt,
     },
     syntax::{self, FenceReaction, HealthStrategy, NoQuorumPolicy, PlacementStrategy, SeriesLimit},
 };
 use crate::values::{FenceAction, WatchdogTimeout};
 use core_types::{Change, Release};
 use std::{num::NonZeroU32, time::Duration};
-
-const POLICIES_WITH_FENCE: &[&str] = &["stop", "freeze", "ignore", "demote", "suicide", "fence"];
 
 const FOR_SERIES: &str = "0 saves none, -1 saves all.";
 const FOR_SCORES: &str = "For the strategies custom and progressive.";
@@ -272,20 +270,6 @@ table! {
             "The value is all, none, or names separated by commas. Without a safeguard, Systole decides as upstream \
              Pacemaker does."
         );
-}
-
-/// Returns an option with the default and the allowed values that it has in a release.
-pub(super) fn adapt(option: ClusterOption, release: Release) -> ClusterOption {
-    let option = ClusterOption { release, ..option };
-    let with_default = |is_on: bool| ClusterOption { default: if is_on { "true" } else { "false" }, ..option };
-    match option.name {
-        "concurrent-fencing" => with_default(release.fences_concurrently()),
-        "fence-remote-without-quorum" => with_default(!release.has(Change::RemoteFencingNeedsQuorum)),
-        "no-quorum-policy" if release.has(Change::QuorumPolicyFence) => {
-            ClusterOption { kind: Kind::Select(POLICIES_WITH_FENCE), ..option }
-        }
-        _ => option,
-    }
 }
 
 /// Returns all options of a release.

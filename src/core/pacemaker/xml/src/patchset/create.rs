@@ -4,8 +4,7 @@ use super::FIELDS;
 use crate::{
     document::Document,
     node::{Attribute, Element, Marks},
-    tree::{Editable, Tracked},
-    walk::Step,
+    tree::{Editable, Step, Tracked},
 };
 
 /// A patchset with its effect on the configuration.

@@ -15,7 +15,7 @@ use crate::{
     document::Document,
     node::{Element, Kind},
     text::{Escapes, is_change_metadata},
-    walk::{Step, Walk},
+    tree::{Step, Walk},
     xpath::XPath,
 };
 

@@ -8,8 +8,7 @@ use super::{
 use crate::{
     document::Document,
     node::{Element, Kind},
-    tree::Tree,
-    walk::Step,
+    tree::{Step, Tree},
 };
 use std::borrow::Cow;
 
