@@ -336,8 +336,8 @@ fn traps(only: &str) -> Result<()> {
         return Err(format!("no trap's name contains `{only}`"));
     }
     let folder = layout::target()?.join("traps");
-    let copy =
-        "rm -rf \"$0/src\" \"$0/tests\" && mkdir -p \"$0\" && cp -a Cargo.toml Cargo.lock fuzz src tests xtask \"$0\"";
+    let copy = "rm -rf \"$0/src\" \"$0/tests\" && mkdir -p \"$0\" && \
+        cp -a Cargo.toml Cargo.lock COPYRIGHT Makefile conf fuzz src tests xtask \"$0\"";
     run::run(Command::new("sh").current_dir(layout::root()).args(["-c", copy]).arg(&folder))?;
     for (trap, _) in all_traps() {
         let path = folder.join(SOURCES).join(trap.file);

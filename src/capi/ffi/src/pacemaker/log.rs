@@ -24,7 +24,7 @@ unsafe extern "C" {
     ) -> *const CallSite;
 }
 
-/// The start of `struct qb_log_callsite`.
+/// The beginning of `struct qb_log_callsite`.
 #[repr(C)]
 struct CallSite {
     function: *const c_char,

@@ -43,7 +43,7 @@ fn explain(outcome: &Outcome) -> String {
         }
         ExecStatus::Timeout => "the fencing request has timed out: check the device, or raise the timeout",
         ExecStatus::NotInstalled => "the fence agent is missing: install it on the nodes",
-        ExecStatus::NotSupported => "the fence agent does not support the action",
+        ExecStatus::NotSupported => "the fence agent lacks this action: choose another one",
         ExecStatus::NoSecrets => "the fence device's secret parameters cannot be read: set them with cibsecret",
         ExecStatus::Done => "the fence agent has failed: see the fencer's log for its output",
         _ => return format!("the fencing request has failed: {}", code_of(outcome)),
