@@ -2,12 +2,15 @@
 //!
 //! | module | daemon | purpose |
 //! |---|---|---|
+//! | [`attributes`] | `pacemaker-attrd` | reads and changes the attributes that a node loses when it leaves |
 //! | [`cib`] | `pacemaker-based` | reads, changes and watches the cluster's configuration and status |
+//! | [`controller`] | `pacemaker-controld` | tells about nodes and the state of the DC |
 //! | [`executor`] | `pacemaker-execd` | runs resource agents, once or at an interval |
 //! | [`fencer`] | `pacemaker-fenced` | fences nodes, and lists devices and the history |
+//! | [`launcher`] | `pacemakerd` | tells whether Pacemaker runs, and stops it |
 //!
-//! Each module has a blocking `Client`, an `AsyncClient` for tokio, its `Event` and `Error`, and examples. A client is one
-//! connection, which ends when the client is dropped.
+//! Each module has a blocking `Client`, an `AsyncClient` for tokio, and examples. A client is one connection, which ends when the
+//! client is dropped. For the cluster's status as plain types, and for operations such as standby, use the crate `cluster-client`.
 //!
 //! # Reconnecting
 //! A client never reconnects. When its daemon exits, calls and events fail: drop the client, connect a new one, and repeat its
@@ -41,16 +44,20 @@
 //! | `tls` | encrypted connections to other hosts; building it needs the headers of GnuTLS, and libclang |
 #![forbid(unsafe_code)]
 
+pub mod attributes;
 #[doc(hidden)]
 pub mod blocking;
 pub mod cib;
 #[doc(hidden)]
 pub mod cluster;
+pub mod controller;
 mod daemon;
 mod error;
+mod exchange;
 pub mod executor;
 pub mod fencer;
 mod inbox;
+pub mod launcher;
 mod release;
 mod remote;
 mod remote_key;

@@ -1,11 +1,10 @@
 //! The instance of pacemakerd that may already run.
 
-use core_ipc::BUFFER_DEFAULT;
-use core_messages::launcher;
-use core_xml::Document;
+use core_messages::launcher::NAME;
+use pacemaker_client::{Error, launcher::AsyncClient};
 use std::time::Duration;
-use sys_pacemaker_daemon::{Connection, exit};
-use tokio::{sync::Notify, time::timeout};
+use sys_pacemaker_daemon::exit;
+use tokio::time::timeout;
 
 /// Time in which the running instance must acknowledge a request.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(10);
@@ -14,37 +13,10 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 /// Exit code for users who may not stop the cluster.
 const DENIED: u8 = 4;
 
-/// Creates a request as the reference's library does.
-fn request(task: &str) -> Document {
-    let mut request = Document::new("create_request_adv");
-    let reference = format!("{task}-pacemakerd-{}", std::process::id());
-    for (name, value) in [
-        ("origin", "do_pacemakerd_api_call"),
-        ("t", "crmd"),
-        ("version", &sys_pacemaker_daemon::release().feature_set().to_string()),
-        ("subt", "request"),
-        ("reference", &reference),
-        ("crm_task", task),
-        ("crm_sys_to", launcher::NAME),
-        ("crm_sys_from", launcher::NAME),
-    ] {
-        request.set_attribute(request.root(), name, value);
-    }
-    request
-}
-
-/// Sends a request to the running instance. Returns the connection, or the exit code and the reason of the failure.
-async fn send(task: &str) -> Result<Connection, (u8, &'static str)> {
-    match timeout(REPLY_TIMEOUT, Connection::open(launcher::NAME, BUFFER_DEFAULT as usize, &request(task))).await {
-        Ok(Ok((connection, _))) => Ok(connection),
-        Ok(Err(_)) => Err((exit::DISCONNECT, "Connection refused")),
-        Err(_) => Err((exit::TIMEOUT, "Connection timed out")),
-    }
-}
-
 /// Returns whether another instance answers.
 pub(crate) async fn is_running() -> bool {
-    send("ping").await.is_ok()
+    let ping = async { AsyncClient::connect(NAME, REPLY_TIMEOUT).await?.ping().await };
+    timeout(REPLY_TIMEOUT, ping).await == Ok(Ok(()))
 }
 
 /// Requests the running instance's shutdown, and waits until it closes the connection. Returns the exit code, which is
@@ -54,22 +26,23 @@ pub(crate) async fn stop() -> u8 {
         sys_os::print_error(format_args!("Could not request shutdown of existing Pacemaker instance: {reason}\n"));
         code
     };
-    let connection = match send("quit").await {
-        Ok(connection) => connection,
-        Err((code, reason)) => return fail(code, reason),
+
+    let mut other = match timeout(REPLY_TIMEOUT, AsyncClient::connect(NAME, REPLY_TIMEOUT)).await {
+        Ok(Ok(other)) => other,
+        Ok(Err(_)) => return fail(exit::DISCONNECT, "Connection refused"),
+        Err(_) => return fail(exit::TIMEOUT, "Connection timed out"),
     };
-    let refused = Notify::new();
-    let ended = connection.listen(|answer| {
-        if !launcher::accepts_stop(&answer) {
-            refused.notify_one();
-        }
-    });
-    tokio::select! {
-        () = refused.notified() => fail(DENIED, "Permission denied"),
-        () = ended => exit::OK,
-        () = tokio::time::sleep(STOP_TIMEOUT) => {
-            sys_os::print_error("Pacemaker is still shutting down after 30 minutes\n");
-            exit::TIMEOUT
-        }
+    match other.request_stop().await {
+        // An instance without running daemons may exit before its answer is read.
+        Ok(true) | Err(Error::Disconnected) => {}
+        Ok(false) => return fail(DENIED, "Permission denied"),
+        Err(Error::TimedOut) => return fail(exit::TIMEOUT, "Connection timed out"),
+        Err(_) => return fail(exit::DISCONNECT, "Connection refused"),
     }
+
+    if timeout(STOP_TIMEOUT, other.closed()).await.is_err() {
+        sys_os::print_error("Pacemaker is still shutting down after 30 minutes\n");
+        return exit::TIMEOUT;
+    }
+    exit::OK
 }

@@ -40,7 +40,8 @@ pub enum Section {
 
 impl Section {
     /// Returns the name of the section's element; `None` for the whole CIB.
-    fn name(self) -> Option<&'static str> {
+    #[must_use]
+    pub fn name(self) -> Option<&'static str> {
         Some(match self {
             Section::All => return None,
             Section::Configuration => "configuration",

@@ -12,8 +12,9 @@ use core_messages::exit;
 use core_xml::Document;
 use glib_sys::GList;
 use nix::errno::Errno;
-use pacemaker_client::nearest_release;
+use pacemaker_client::attributes::{Command, Session};
 use pacemaker_client::settings::attribute_owner;
+use pacemaker_client::{CALL_TIMEOUT, nearest_release};
 use std::ffi::{c_char, c_int, c_uint};
 use std::ptr::null_mut;
 use std::rc::Rc;
@@ -76,8 +77,9 @@ pub(super) fn deliver(api: &Api, message: &Document) {
     api.deliver(status, &mut reply);
 }
 
-/// Sends a request. Connects if necessary, and without an object only for this request.
-fn send(api: Option<Rc<Api>>, request: &Document, expect: Expect) -> c_int {
+/// Sends a command. Connects if necessary, and without an object only for this request.
+fn send(api: Option<Rc<Api>>, command: Command<'_>, expect: Expect) -> c_int {
+    let request = Session::new(CALL_TIMEOUT).command(command);
     let api = api.unwrap_or_else(|| Api::new(Daemon::Attributes));
     let mut result = api.connect(Dispatch::DuringRequest);
     for pause in 0..ATTEMPTS - 1 {
@@ -89,7 +91,7 @@ fn send(api: Option<Rc<Api>>, request: &Document, expect: Expect) -> c_int {
     if let Err(errno) = result {
         log!(Error, c"connect_and_send_attrd_request", "Could not connect to attrd: {}", describe(errno as i32));
     }
-    code_of(result.and_then(|()| api.send(request, expect)))
+    code_of(result.and_then(|()| api.send(&request.message, expect)))
 }
 
 /// Returns the node that a caller means.
@@ -119,9 +121,7 @@ fn change(pair: &GivenPair, common: [Text; 3], options: u32) -> Option<Change> {
 /// Sends changes of one kind and one user in one request.
 fn update(api: Option<Rc<Api>>, changes: &[Change]) -> c_int {
     let Some(first) = changes.first() else { return libc::EINVAL };
-    let mut request = attributes::update(changes);
-    attributes::set_user(&mut request, first.user.as_deref());
-    send(api, &request, if first.task.is_some() { Expect::Reply } else { Expect::Nothing })
+    send(api, Command::Update(changes, None), if first.task.is_some() { Expect::Reply } else { Expect::Nothing })
 }
 
 /// Asks for an attribute's value on a node, or on all.
@@ -129,7 +129,8 @@ fn update(api: Option<Rc<Api>>, changes: &[Change]) -> c_int {
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk__attrd_api_query(api: Handle<Api>, node: Text, name: Text, _options: u32) -> c_int {
     let (Some(api), Some(name)) = (api.state(), name.owned()) else { return libc::EINVAL };
-    code_of(api.send(&attributes::query(&name, host(node).as_deref()), Expect::Reply))
+    let request = Session::new(CALL_TIMEOUT).query(&name, host(node).as_deref());
+    code_of(api.send(&request.message, Expect::Reply))
 }
 
 /// Changes an attribute.
@@ -194,19 +195,19 @@ unsafe extern "C-unwind" fn pcmk__attrd_api_clear_failures(
     let [resource, operation, interval, user] = [resource, operation, interval, user].map(Text::owned);
     let failures =
         Failures { host: host(node), resource, operation, interval, user, is_remote: options & IS_REMOTE != 0 };
-    send(api.state(), &failures.document(), Expect::Reply)
+    send(api.state(), Command::ClearFailures(&failures), Expect::Reply)
 }
 
 /// Removes a node with all its values.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk__attrd_api_purge(api: Handle<Api>, node: Text) -> c_int {
-    send(api.state(), &attributes::command(Task::RemovePeer, host(node).as_deref()), Expect::Nothing)
+    send(api.state(), Command::Purge(host(node).as_deref()), Expect::Nothing)
 }
 
 /// Has all values written to the CIB.
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk__attrd_api_refresh(api: Handle<Api>, node: Text) -> c_int {
-    send(api.state(), &attributes::command(Task::Refresh, host(node).as_deref()), Expect::Reply)
+    send(api.state(), Command::Refresh(host(node).as_deref()), Expect::Reply)
 }
