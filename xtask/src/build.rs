@@ -38,6 +38,14 @@ pub fn build_selection(selection: &Selection) -> Result<PathBuf> {
     Ok(layout::target()?.join("release"))
 }
 
+/// Builds a crate's example for release, and returns its path. Beside all products, it shares their dependencies' builds.
+pub fn build_example(package: &str, name: &str) -> Result<PathBuf> {
+    let mut options = all_packages()?;
+    options.extend([format!("--package={package}"), format!("--example={name}")]);
+    build_for_release(options, &BUILD)?;
+    Ok(layout::target()?.join("release/examples").join(name))
+}
+
 /// Builds some crates for release. The caller has checked that the system has what is `needed`.
 fn build_for_release(packages: Vec<String>, needed: &[Requirement]) -> Result<()> {
     let mut cargo = cargo_build("release", packages)?;

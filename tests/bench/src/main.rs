@@ -26,6 +26,7 @@ mod table;
 mod takeover;
 mod tools;
 mod trace;
+mod watcher;
 
 use clap::{Parser, ValueEnum};
 use std::{env, ffi::OsString, fs, path::PathBuf};
@@ -82,6 +83,8 @@ enum Part {
     Scheduler,
     /// The tools that agents call.
     Tools,
+    /// The Rust client that follows a large cluster.
+    Watcher,
     /// Single calls of the C libraries.
     Calls,
     /// Pairs of Heartbeat.
@@ -115,6 +118,7 @@ impl Choice {
             Part::Memory => memory::measure(stage),
             Part::Scheduler => scheduler::measure(figure, stage),
             Part::Tools => tools::measure(stage),
+            Part::Watcher => watcher::measure(stage),
             Part::Calls => calls::measure(self.seconds, figure, stage),
             Part::Heartbeat => heartbeat::measure(&stage.built),
             Part::Ais => ais::measure(self.seconds, &stage.built),

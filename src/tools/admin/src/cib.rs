@@ -1,14 +1,14 @@
 //! The CIB that the environment selects: a shadow CIB, a file, another host's, or by default this host's.
 
 use crate::input::Origin;
+use core_admin::store;
 use core_cib::Checks;
 use core_cib::attribute::Store;
-use core_cib::schema::{Acceptance, Refusal, Schemas};
+use core_cib::schema::Schemas;
 use core_messages::{
     cib::{CallOptions, CibError, Command, Operation},
     results::Code,
 };
-use core_status::{Input, Status};
 use core_types::{Change, Release};
 use core_xml::Document;
 use pacemaker_client::{
@@ -21,6 +21,8 @@ use std::{
 };
 use sys_cib::{CibFile, FileError};
 use sys_xml::Folder;
+
+pub use cluster_client::shared::cib::{schemas, status_of, upgrade};
 
 /// What a failure to open the CIB begins with.
 pub const NO_CIB: &str = "Could not connect to the CIB";
@@ -95,17 +97,12 @@ impl Cib {
 
     /// Returns a section, what an XPath finds, or by default everything.
     pub fn query(&mut self, part: Option<&str>) -> Result<Document, Code> {
-        let mut options = CallOptions::SYNC_CALL | CallOptions::SCOPE_LOCAL;
-        options.set(CallOptions::XPATH, part.is_some_and(|part| part.starts_with('/')));
-        let found =
-            self.perform(Command { section: part.map(str::to_owned), ..Command::new(Operation::Query, options) })?;
-        found.ok_or(CibError::NoMessage.into())
+        store::query(self, part)
     }
 
     /// Changes a section with data.
     pub fn change(&mut self, operation: Operation, section: &str, data: Document) -> Result<(), Code> {
-        let command = Command::new(operation, CallOptions::SYNC_CALL);
-        self.perform(Command { section: Some(section.to_owned()), data: Some(data), ..command }).map(drop)
+        store::change(self, operation, section, data)
     }
 
     /// Removes an attribute from a resource's own element. No request does just that, so this sends a patch for the epoch that it
@@ -158,27 +155,9 @@ pub(crate) fn repeat_after(conflict: CibError, mut change: impl FnMut() -> Resul
     results.find(|result| !result.is_err_and(|code| code == conflict)).unwrap_or(Err(conflict.into()))
 }
 
-/// Returns the host's schemas. Each one is read when it is needed.
-pub fn schemas(release: Release) -> Schemas<Folder> {
-    Folder::of_host(drop).for_release(release)
-}
-
 /// Returns a CIB without nodes and resources, by default for the newest schema.
 pub fn empty(schema: Option<&str>, epoch: i32, release: Release) -> Document {
     core_cib::Cib::empty(schema.unwrap_or(schemas(release).catalogue().latest_name()), epoch, release).into_document()
-}
-
-/// Upgrades a CIB if its schema is too old for the scheduler.
-pub fn upgrade(cib: Document, release: Release) -> Result<Document, Refusal> {
-    Ok(match schemas(release).accept(&cib)? {
-        Acceptance::Upgraded(upgraded) => upgraded,
-        Acceptance::AsItIs | Acceptance::Unchecked => cib,
-    })
-}
-
-/// Reads the cluster's current state from a CIB, which is upgraded if its schema is old.
-pub fn status_of(cib: Document, release: Release) -> Result<Status, Refusal> {
-    Ok(Status::read(Input::new(upgrade(cib, release)?, sys_cib::now(), release)))
 }
 
 /// Reads and validates a file. An error names the file and the cause.

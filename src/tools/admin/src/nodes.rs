@@ -2,15 +2,13 @@
 
 use core_cib_model::values::Notation;
 use core_messages::{
-    controller,
     launcher::{self, Health},
-    nodes::{self, NodeInfo, Pong},
+    nodes::{NodeInfo, Pong},
 };
 use core_status::Markup;
 use core_types::{Change::ConnectionErrorsAreShort, Release};
-use core_xml::Document;
 use nix::errno::Errno;
-use pacemaker_client::{Daemon, RequestError};
+use pacemaker_client::{RequestError, controller::Client as Controller, launcher::Client as Launcher};
 use std::time::Duration;
 
 /// Timeout for an answer, if the user sets none.
@@ -48,29 +46,23 @@ impl Asked<'_> {
 }
 
 /// Returns what the controller knows about a node, by default the local one; `None` for an unknown node.
-pub fn describe(id: Option<u32>, timeout: Duration, release: Release) -> Result<Option<NodeInfo>, RequestError> {
-    Ok(NodeInfo::of(&ask(controller::NAME, &nodes::describe(id, release), timeout)?))
-}
-
-/// Returns a daemon's answer to a request. Each step has a time limit.
-fn ask(daemon: &str, request: &Document, timeout: Duration) -> Result<Document, RequestError> {
-    let mut daemon = Daemon::connect_within(daemon, 0, timeout)?;
-    daemon.call(request)?;
-    Ok(daemon.event()?)
+pub fn describe(id: Option<u32>, timeout: Duration) -> Result<Option<NodeInfo>, RequestError> {
+    Ok(Controller::connect_within(timeout)?.describe(id)?)
 }
 
 /// Returns the state of a node's controller, by default of the DC's.
-pub fn ping(node: Option<&str>, timeout: Duration, release: Release) -> Result<Pong, RequestError> {
-    Ok(Pong::of(&ask(controller::NAME, &nodes::ping(node, release), timeout)?).ok_or(Errno::EBADMSG)?)
+pub fn ping(node: Option<&str>, timeout: Duration) -> Result<Pong, RequestError> {
+    Ok(Controller::connect_within(timeout)?.ping(node)?)
 }
 
 /// Returns the state of this node's pacemakerd.
-pub fn health(client: &str, timeout: Duration, release: Release) -> Result<Health, RequestError> {
-    match ask(launcher::NAME, &launcher::ping(client, release), timeout) {
+pub fn health(client: &str, timeout: Duration) -> Result<Health, RequestError> {
+    let health = Launcher::connect_within(client, timeout).and_then(|mut launcher| launcher.health());
+    match health.map_err(RequestError::from) {
         Err(error) if error == Errno::EREMOTEIO.into() => {
             Ok(Health { state: Health::REMOTE.to_owned(), last_success: sys_cib::now().timestamp() })
         }
-        answer => Ok(Health::of(&answer?).ok_or(Errno::EBADMSG)?),
+        health => health,
     }
 }
 

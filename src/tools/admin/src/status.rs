@@ -70,14 +70,14 @@ impl Source {
 
     /// Returns the state of pacemakerd, if the cluster is this host's.
     pub fn health(&self) -> Result<Option<Health>, RequestError> {
-        self.is_local().then(|| nodes::health(&self.client, OPTIONAL_DAEMON_TIMEOUT, self.release)).transpose()
+        self.is_local().then(|| nodes::health(&self.client, OPTIONAL_DAEMON_TIMEOUT)).transpose()
     }
 
     /// Asks the controller and the fencer for what the sections need.
     pub fn surroundings(&self, launcher: Option<Health>, choice: &Choice) -> Surroundings {
         let (release, is_named) = (self.release, self.release.has(SummaryNamesItsSource));
         let needs = |sections| self.is_local() && choice.sections.intersects(sections);
-        let name = || Some(nodes::describe(None, OPTIONAL_DAEMON_TIMEOUT, release).ok()??.name);
+        let name = || Some(nodes::describe(None, OPTIONAL_DAEMON_TIMEOUT).ok()??.name);
         let history = || {
             let mut fencer = fencing::connect(&self.client, OPTIONAL_DAEMON_TIMEOUT)?;
             fencing::history(&mut fencer, None, Options::empty(), release)

@@ -10,13 +10,14 @@ use crate::{
 use clap::Args;
 use core_cib_model::values::Pattern;
 use core_messages::{
-    attributes::{self, Change, Task},
+    attributes::{Change, Task},
     exit,
 };
 use core_types::{
     Change::{QueriesAreLocal, TransientUtilization, UpdatesHaveDelay},
     Release,
 };
+use pacemaker_client::attributes::Command;
 
 /// Queries and changes attributes that last until their node leaves the cluster
 #[derive(Args)]
@@ -81,9 +82,8 @@ impl Tool for Arguments {
     fn run(mut self, output: &mut Output, release: Release) -> Outcome {
         self.node = attribute_owner(self.node, release);
         if self.refresh {
-            let request = attributes::command(Task::Refresh, self.node.as_deref());
             Attributes::connect()
-                .and_then(|mut daemon| daemon.command(&request))
+                .and_then(|mut daemon| daemon.command(Command::Refresh(self.node.as_deref())))
                 .or_fail("Could not refresh the attributes")
         } else if self.update.is_some() || self.delete {
             self.change(Task::Update, output, release)
@@ -123,7 +123,8 @@ impl Arguments {
             ..Change::default()
         };
         let update = Update::new(change, self.wait, release)?;
-        Attributes::connect().and_then(|mut daemon| update.send(&mut daemon)).map_err(|error| update.failure(&error))
+        let mut daemon = Attributes::connect().map_err(|error| update.failure(&error.into()))?;
+        update.send(&mut daemon).map_err(|error| update.failure(&error))
     }
 
     fn show(self, output: &mut Output, release: Release) -> Outcome {

@@ -2,24 +2,21 @@
 
 use crate::{
     base::{Explain, Failure, Outcome, Output, Tool},
-    cluster::{
-        self,
-        attributes::{Attributes, explain_loss},
-        cib,
-        nodes::query,
-    },
+    cluster::{self, attributes::explain_loss, cib, nodes::query},
 };
 use clap::Args;
 use core_cib_model::status::names;
 use core_messages::{
-    attributes,
     cib::Operation,
-    controller, exit,
+    exit,
     nodes::{self, KnownNode, NodeKey},
 };
 use core_types::{Change::NodeToolHasFormats, Release};
 use core_xml::Document;
-use pacemaker_client::fencer;
+use pacemaker_client::{
+    attributes::{Client as Attributes, Command},
+    fencer,
+};
 
 /// Shows the names, ids and membership of nodes, and removes a node from the cluster
 #[derive(Args)]
@@ -87,7 +84,7 @@ fn show_name(id: Option<u32>, output: &mut Output, release: Release) -> Outcome 
 }
 
 fn show_id(output: &mut Output, release: Release) -> Outcome {
-    let id = KnownNode::described_in(&query(&nodes::describe(None, release))?).id;
+    let id = KnownNode::described_in(&query(nodes::describe(None, release))?).id;
     if id == 0 && !release.has(NodeToolHasFormats) {
         return Err(Failure::new(exit::PROTOCOL, "This node has no id in corosync"));
     }
@@ -97,7 +94,7 @@ fn show_id(output: &mut Output, release: Release) -> Outcome {
 }
 
 fn show_quorum(output: &mut Output, release: Release) -> Outcome {
-    let has_quorum = nodes::has_quorum(&query(&nodes::describe(None, release))?);
+    let has_quorum = nodes::has_quorum(&query(nodes::describe(None, release))?);
     output.line(u8::from(has_quorum));
     output.xml(|markup| markup.begin("cluster-info").attribute("quorum", has_quorum).end());
     if has_quorum || release.has(NodeToolHasFormats) { Ok(()) } else { Err(Failure::silent(exit::NO_QUORUM)) }
@@ -109,7 +106,7 @@ fn name_of(node: &KnownNode) -> &str {
 
 /// Returns the wanted nodes in the order of their names, and adds them to a document.
 fn list(is_wanted: fn(&KnownNode) -> bool, output: &mut Output, release: Release) -> Outcome<Vec<KnownNode>> {
-    let mut nodes = KnownNode::listed_in(&query(&nodes::list(release))?);
+    let mut nodes = KnownNode::listed_in(&query(nodes::list(release))?);
     nodes.retain(is_wanted);
     nodes.sort_by(|one, other| core_status::sort::compare_names(name_of(one), name_of(other)));
     output.xml(|markup| {
@@ -145,8 +142,8 @@ fn show_partition(output: &mut Output, release: Release) -> Outcome {
 fn remove(name: &str, output: &mut Output, release: Release) -> Outcome {
     let node = name.parse().ok().filter(|id| *id > 0).map_or(NodeKey::Name(name), NodeKey::Id);
     let problem = |place| format!("Could not remove {name} from {place}");
-    cluster::nodes::send(&nodes::forget(controller::NAME, node, release))?;
-    let removed = Attributes::connect().and_then(|mut daemon| daemon.command(&attributes::forget(node)));
+    cluster::nodes::connect()?.forget_node(node).or_fail("Could not send the request to the controller")?;
+    let removed = Attributes::connect().and_then(|mut daemon| daemon.command(Command::Forget(node)));
     removed.map_err(|error| explain_loss(error, Some(name), None, release)).or_fail(problem("the attribute daemon"))?;
     fencer::forget_node(Arguments::NAME, node, release).or_fail(problem("the fencer"))?;
     cib::with(Arguments::NAME, output, release, |cib, _| {

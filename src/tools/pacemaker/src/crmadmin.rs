@@ -59,13 +59,10 @@ impl Tool for Arguments {
         let (daemon, outcome) = if let Some(kinds) = &self.nodes {
             return self.show_nodes(kinds, output, release);
         } else if self.pacemakerd {
-            (
-                Asked::Launcher,
-                nodes::health(&self.ipc_name, timeout, release).map(|health| show_launcher(&health, output)),
-            )
+            (Asked::Launcher, nodes::health(&self.ipc_name, timeout).map(|health| show_launcher(&health, output)))
         } else if self.dc_lookup || self.status.is_some() {
             let asked = Asked::Controller(self.status.as_deref().unwrap_or("DC"));
-            match nodes::ping(self.status.as_deref(), timeout, release) {
+            match nodes::ping(self.status.as_deref(), timeout) {
                 Ok(pong) if self.dc_lookup && pong.host.is_empty() => return show_missing_dc(output, release),
                 answer => (asked, answer.map(|pong| self.show_controller(&pong, output))),
             }

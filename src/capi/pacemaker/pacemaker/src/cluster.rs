@@ -8,7 +8,7 @@ use core_admin::nodes::{find_configured, write_configured, write_controller, wri
 use core_messages::nodes::Pong;
 use core_messages::results::{RC_ERROR, RC_NO_DC, RC_NODE_UNKNOWN};
 use core_status::Details;
-use core_types::{Change, Release};
+use core_types::Change;
 use pacemaker_admin::cib::{NO_CIB, selected_file};
 use pacemaker_admin::nodes::{self, Asked, DEFAULT_TIMEOUT};
 use pacemaker_admin::status::{OPTIONAL_DAEMON_TIMEOUT, Source, Unavailable};
@@ -29,16 +29,14 @@ fn ask<T>(
     report: &mut Report,
     daemon: Asked<'_>,
     timeout: c_uint,
-    request: impl FnOnce(Duration, Release) -> Result<T, RequestError>,
+    request: impl FnOnce(Duration) -> Result<T, RequestError>,
 ) -> Outcome<T> {
     let timeout = if timeout == 0 { DEFAULT_TIMEOUT } else { Duration::from_millis(timeout.into()) };
-    request(timeout, report.release).map_err(|error| explain(report, daemon, error, timeout))
+    request(timeout).map_err(|error| explain(report, daemon, error, timeout))
 }
 
 fn ping(report: &mut Report, node: Option<&str>, timeout: c_uint) -> Outcome<Pong> {
-    ask(report, Asked::Controller(node.unwrap_or("DC")), timeout, |timeout, release| {
-        nodes::ping(node, timeout, release)
-    })
+    ask(report, Asked::Controller(node.unwrap_or("DC")), timeout, |timeout| nodes::ping(node, timeout))
 }
 
 fn show_status(report: &mut Report) -> Outcome {
@@ -118,8 +116,7 @@ unsafe extern "C-unwind" fn pcmk_designated_controller(place: Place, timeout: c_
 unsafe extern "C-unwind" fn pcmk_pacemakerd_status(place: Place, client: Text, timeout: c_uint) -> c_int {
     place.fill(|report| {
         let client = client.owned().unwrap_or_else(client_name);
-        let health =
-            ask(report, Asked::Launcher, timeout, |timeout, release| nodes::health(&client, timeout, release))?;
+        let health = ask(report, Asked::Launcher, timeout, |timeout| nodes::health(&client, timeout))?;
         nodes::write_health(&health, &mut report.markup);
         Ok(())
     })
@@ -142,7 +139,7 @@ unsafe extern "C-unwind" fn pcmk_query_node_info(
     let wanted = id.as_deref().copied();
     let mut strings = [None, None, None];
     let code = place.fill(|report| {
-        let describe = |timeout, release| nodes::describe(wanted.filter(|id| *id != 0), timeout, release);
+        let describe = |timeout| nodes::describe(wanted.filter(|id| *id != 0), timeout);
         let node = ask(report, Asked::Controller("local node"), timeout, describe)?;
         let node = node.ok_or_else(|| report.fail(RC_NODE_UNKNOWN, "Node is not known to cluster"))?;
         if is_shown {

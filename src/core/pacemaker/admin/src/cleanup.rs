@@ -8,6 +8,7 @@ use core_messages::{
 };
 use core_status::{NodeIndex, RscId, Scores, Status};
 use core_xml::Document;
+use std::collections::HashSet;
 
 pub use core_messages::client::TIMEOUT;
 
@@ -21,18 +22,16 @@ pub struct Selection<'a> {
 }
 
 impl Selection<'_> {
-    /// Returns the request that the attribute daemon forgets fail counts, by default of all resources on all nodes.
-    #[must_use]
-    pub fn forget_counts(self, status: &Status, rsc: Option<RscId>, node: Option<NodeIndex>) -> Document {
-        let failures = Failures {
+    /// Returns the fail counts to remove, by default of all resources on all nodes.
+    fn counts(self, status: &Status, rsc: Option<RscId>, node: Option<NodeIndex>) -> Failures {
+        Failures {
             host: node.map(|node| status[node].name.clone()),
             resource: rsc.map(|rsc| status.resources.fail_name(rsc).to_owned()),
             operation: self.operation.map(str::to_owned),
             interval: self.operation.map(|_| format!("{}ms", self.interval)),
             user: None,
             is_remote: node.is_some_and(|node| status.is_guest_or_remote(node)),
-        };
-        failures.document()
+        }
     }
 
     /// Returns the histories that have such a failure, each one once.
@@ -47,6 +46,90 @@ impl Selection<'_> {
         histories.sort_unstable();
         histories.dedup();
         histories
+    }
+}
+
+/// What the cluster forgets beside fail counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Extent {
+    /// The histories that have a failure.
+    Failures,
+    /// All histories.
+    Histories,
+}
+
+/// Fail counts for the attribute daemon to remove, and the requests to the controller that must follow at once.
+#[derive(Debug)]
+pub struct Step {
+    /// The fail counts.
+    pub counts: Failures,
+    /// The requests about histories.
+    pub requests: Vec<Document>,
+}
+
+/// The plan of a cleanup or a refresh.
+#[derive(Debug)]
+pub struct Cleanup<'a> {
+    status: &'a Status,
+    extent: Extent,
+    selection: Selection<'a>,
+    /// The only node that is meant.
+    node: Option<NodeIndex>,
+    /// The histories that have a selected failure.
+    failed: Vec<(RscId, NodeIndex)>,
+    /// The histories that have had their step. The instances of an anonymous clone share one on each node.
+    done: HashSet<(&'a str, NodeIndex)>,
+}
+
+impl<'a> Cleanup<'a> {
+    /// Begins a plan for one node, or for all.
+    #[must_use]
+    pub fn new(status: &'a Status, extent: Extent, selection: Selection<'a>, node: Option<NodeIndex>) -> Cleanup<'a> {
+        Cleanup { status, extent, selection, node, failed: selection.failed(status), done: HashSet::new() }
+    }
+
+    /// Returns the one step for all resources.
+    ///
+    /// # Errors
+    /// The reason why no controller can do that.
+    pub fn step_for_all(&self) -> Result<Step, String> {
+        let requests = match self.extent {
+            Extent::Failures => {
+                let failed = self.failed.iter().filter(|(_, place)| self.node.is_none_or(|node| node == *place));
+                failed.map(|(rsc, node)| self.deletion(*rsc, *node)).collect::<Result<_, _>>()?
+            }
+            Extent::Histories => vec![forget_all(self.status, self.node)?],
+        };
+        Ok(Step { counts: self.selection.counts(self.status, None, self.node), requests })
+    }
+
+    /// Returns each primitive of a resource with each of its nodes; see [`nodes_of`].
+    #[must_use]
+    pub fn places(&self, whole: RscId, wants_all: bool) -> Vec<(RscId, NodeIndex)> {
+        let nodes = |rsc| self.node.map_or_else(|| nodes_of(self.status, rsc, wants_all), |node| vec![node]);
+        let primitives = self.status.resources.primitives(whole).into_iter();
+        primitives.flat_map(|rsc| nodes(rsc).into_iter().map(move |node| (rsc, node))).collect()
+    }
+
+    /// Returns the step for one of the [`Cleanup::places`]; `None` if an earlier one has covered it.
+    ///
+    /// # Errors
+    /// The reason why no controller can do that.
+    pub fn step(&mut self, rsc: RscId, node: NodeIndex) -> Result<Option<Step>, String> {
+        let resources = &self.status.resources;
+        let name = resources.fail_name(rsc);
+        if !self.done.insert((name, node)) {
+            return Ok(None);
+        }
+
+        let has_failed = self.failed.iter().any(|(other, place)| *place == node && resources.fail_name(*other) == name);
+        let requests =
+            if has_failed || self.extent == Extent::Histories { vec![self.deletion(rsc, node)?] } else { Vec::new() };
+        Ok(Some(Step { counts: self.selection.counts(self.status, Some(rsc), Some(node)), requests }))
+    }
+
+    fn deletion(&self, rsc: RscId, node: NodeIndex) -> Result<Document, String> {
+        change_history(self.status, task::DELETE, rsc, node, std::process::id())
     }
 }
 

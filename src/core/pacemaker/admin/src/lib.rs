@@ -7,6 +7,7 @@ pub mod cleanup;
 pub mod digests;
 pub mod forecast;
 pub mod monitor;
+pub mod moves;
 pub mod nodes;
 pub mod parameter;
 pub mod pin;
@@ -14,6 +15,7 @@ pub mod report;
 pub mod restart;
 pub mod rule;
 pub mod slips;
+pub mod store;
 
 use core_xml::Document;
 

@@ -1,11 +1,15 @@
 //! Finds where a resource's parameter, meta-attribute or utilization is stored, and where a new one belongs.
 
-use crate::element;
+use crate::{element, store};
+use core_cib::attribute::Store;
+use core_messages::{cib::Operation, results::Code};
 use core_scheduler::{Constraints, Side};
 use core_status::{RscId, Status, without_instance};
 use core_xml::{Document, Element};
 use std::collections::HashSet;
 
+/// The section of the CIB that has the resources.
+pub const SECTION: &str = "resources";
 /// The element with the parameters for an agent.
 pub const INSTANCE: &str = "instance_attributes";
 /// The element with meta-attributes.
@@ -48,6 +52,17 @@ pub struct Slot {
 }
 
 impl Slot {
+    /// Sets a value, or removes the pair.
+    ///
+    /// # Errors
+    /// The request has failed.
+    pub fn store(&self, cib: &mut impl Store, value: Option<&str>) -> Result<(), Code> {
+        match value {
+            Some(value) => store::change(cib, Operation::Modify, SECTION, self.with_value(value)),
+            None => store::change(cib, Operation::Delete, SECTION, self.pair()),
+        }
+    }
+
     /// Returns the data of the request that deletes the pair.
     #[must_use]
     pub fn pair(&self) -> Document {

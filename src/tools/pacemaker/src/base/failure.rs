@@ -24,6 +24,12 @@ impl Failure {
         Failure::new(exit::USAGE, reason)
     }
 
+    /// Returns the failure of a request: a text, and the error's description.
+    pub(crate) fn of_request(text: impl Display, error: impl Into<RequestError>) -> Failure {
+        let error = error.into();
+        Failure::new(error.code.exit(), format_args!("{text}: {error}"))
+    }
+
     /// Returns an exit code that needs no explanation.
     pub(crate) fn silent(code: u8) -> Failure {
         Failure::new(code, "")
@@ -47,6 +53,6 @@ pub(crate) trait Explain<T> {
 
 impl<T, E: Into<RequestError>> Explain<T> for Result<T, E> {
     fn or_fail(self, text: impl Display) -> Outcome<T> {
-        self.map_err(Into::into).map_err(|error| Failure::new(error.code.exit(), format_args!("{text}: {error}")))
+        self.map_err(|error| Failure::of_request(text, error))
     }
 }

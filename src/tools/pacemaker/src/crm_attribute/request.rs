@@ -161,7 +161,7 @@ impl Request {
             let update = Update::new(self.change_for_daemon(value), self.wait, self.release)?;
             match Attributes::connect() {
                 Ok(mut daemon) => return update.send(&mut daemon).map_err(|error| update.failure(&error)),
-                Err(error) => output.explain(&update.failure(&error)),
+                Err(error) => output.explain(&update.failure(&error.into())),
             }
         }
         if self.pattern.is_none() {

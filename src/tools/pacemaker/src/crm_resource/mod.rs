@@ -21,6 +21,7 @@ use crate::{
 };
 use action::Action;
 use clap::Args;
+use core_admin::cleanup::Extent;
 use core_messages::{exit, results::Code};
 use core_status::{NodeIndex, RscFlags, RscId, Status};
 use core_types::{
@@ -124,7 +125,7 @@ impl Arguments {
             Action::Clear => change(output, &|job, cib| job.clear(cib)),
             Action::Restart => change(output, &|job, cib| job.restart(cib)),
             Action::CleanUp => clean_up(options, output, release),
-            Action::Refresh => read(output, &|job| job.forget(cleanup::Extent::Histories)),
+            Action::Refresh => read(output, &|job| job.forget(Extent::Histories)),
             Action::Fail => read(output, &|job| job.fail()),
             Action::Run(call) => read(output, &|job| job.run_agent(*call)),
             Action::Get(name) | Action::GetProperty(name) => read(output, &|job| job.show_parameter(name)),
@@ -145,7 +146,7 @@ impl Arguments {
 
 /// Does what `--cleanup` does.
 pub(crate) fn clean_up(options: &Options, output: &mut Output, release: Release) -> Outcome {
-    Job::read(options, output, release, |job| job.forget(cleanup::Extent::Failures))
+    Job::read(options, output, release, |job| job.forget(Extent::Failures))
 }
 
 /// A command that has the cluster's state.

@@ -5,14 +5,12 @@ use crate::{
     base::{Explain, Failure, Outcome, write_list},
     cluster::cib::Cib,
 };
-use core_admin::parameter::{INSTANCE, META, Parameter, Slot, followers};
+use core_admin::parameter::{INSTANCE, META, Parameter, SECTION, Slot, followers};
 use core_cib_model::rules::{effective_values, sets_in};
 use core_messages::{cib::Operation, exit};
 use core_status::{RscId, without_instance};
 use core_types::Change::ResourceToolHasNewWords;
 use core_xml::{Document, is_name};
-
-pub(super) const SECTION: &str = "resources";
 
 impl<'a> Job<'a> {
     pub(super) fn show_parameter(&mut self, name: &str) -> Outcome {
@@ -167,11 +165,9 @@ impl<'a> Job<'a> {
 
     /// Sets a value, or removes the pair.
     pub(super) fn store(&mut self, cib: &mut Cib, slot: &Slot, value: Option<&str>) -> Outcome {
-        let (operation, data, verb) = value.map_or_else(
-            || (Operation::Delete, slot.pair(), "Deleted"),
-            |value| (Operation::Modify, slot.with_value(value), "Set"),
-        );
-        cib.change(operation, SECTION, data).map_err(refused)?;
+        slot.store(cib, value).map_err(refused)?;
+
+        let verb = if value.is_some() { "Set" } else { "Deleted" };
         let names_set = self.options.set_name.is_some() || (slot.value.is_none() && value.is_some());
         let set = if names_set { format!(" set={}", slot.set) } else { String::new() };
         let value = value.map_or_default(|value| format!(" value={value}"));

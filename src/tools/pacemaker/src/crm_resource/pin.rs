@@ -6,53 +6,16 @@ use crate::{
     cluster::cib::Cib,
 };
 use core_admin::{
-    element,
-    pin::{Pin, Places, StoredPin, are_obeyed, check_temporary, replaced_by, restorations},
+    moves::{self, Backup, Move, Obstacle},
+    pin::{Pin, Places, StoredPin, are_obeyed, check_temporary},
 };
 use core_cib_model::values::Notation;
-use core_messages::{
-    cib::{CibError, Operation},
-    exit,
-};
-use core_status::{NodeIndex, RscFlags, Status};
+use core_messages::exit;
+use core_status::NodeIndex;
 use core_types::Change::ResourceToolHasNewWords;
-use core_xml::Document;
-
-const SECTION: &str = "constraints";
 
 fn remove(cib: &mut Cib, pin: &Pin<'_>) -> Outcome {
-    cib.change(Operation::Delete, SECTION, element("rsc_location", &[("id", &pin.id())])).map_err(refused)
-}
-
-/// The constraints that new pins touch, as they were before.
-pub(super) struct Backup {
-    ids: Vec<String>,
-    section: Document,
-    /// The constraints of the new pins.
-    own: Vec<Document>,
-}
-
-/// Returns the constraints as they are stored, which may be in an older schema. Access rules may hide all of them.
-fn query(cib: &mut Cib) -> Outcome<Document> {
-    cib.query(Some(SECTION)).or_else(|code| {
-        let is_hidden = code == CibError::Denied || code == CibError::NotFound;
-        if is_hidden { Ok(Document::new(SECTION)) } else { Err(refused(code)) }
-    })
-}
-
-impl Backup {
-    pub(super) fn take(cib: &mut Cib, status: &Status, pins: &[Pin<'_>]) -> Outcome<Backup> {
-        let mut ids: Vec<String> = replaced_by(status, pins).chain(pins.iter().copied()).map(|pin| pin.id()).collect();
-        ids.sort();
-        ids.dedup();
-        Ok(Backup { ids, section: query(cib)?, own: pins.iter().map(|pin| pin.constraint("Promoted")).collect() })
-    }
-
-    /// Undoes the command's own changes, however far it has come.
-    pub(super) fn restore(&self, cib: &mut Cib) -> Outcome {
-        let mut requests = restorations(&self.ids, &self.own, &self.section, &query(cib)?).into_iter();
-        requests.try_for_each(|(operation, data)| cib.change(operation, SECTION, data).map_err(refused))
-    }
+    moves::remove(cib, pin).map_err(refused)
 }
 
 impl<'a> Job<'a> {
@@ -73,65 +36,41 @@ impl<'a> Job<'a> {
         if self.options.temporary {
             return self.move_temporarily(cib, &pins);
         }
-        let backup = Backup::take(cib, self.status, &pins)?;
-        if let Err(failure) = self.add(cib, &pins) {
-            let lost =
-                |_| Failure::new(failure.code, "Earlier bans and moves of the resource may be lost; see --constraints");
-            backup.restore(cib).map_err(lost)?;
-            return Err(failure);
-        }
+
+        moves::replace(cib, self.status, &pins, |old| self.announce_removal(old, &pins)).map_err(|failure| {
+            let loss = "Earlier bans and moves of the resource may be lost; see --constraints";
+            Failure::new(failure.code.exit(), if failure.has_lost_pins { loss } else { "" })
+        })?;
         pins.iter().for_each(|pin| self.announce(pin));
         Ok(())
     }
 
     fn pins_for_move(&mut self, node: NodeIndex) -> Outcome<Vec<Pin<'a>>> {
-        let (status, name, mut rsc) = (self.status, self.name()?, self.rsc()?);
-        let (top, mut pin) = (status.resources.top_level(rsc), Pin { is_ban: false, ..self.ban(name, node) });
-        let content = status[top].bundle().and_then(|bundle| bundle.child);
-        if pin.is_promotion && !status[content.unwrap_or(top)].is(RscFlags::PROMOTABLE) {
+        let (status, name) = (self.status, self.name()?);
+        let wanted = Pin { is_ban: false, ..self.ban(name, node) };
+        let fitted = Move::new(status, self.rsc()?, node, wanted);
+        if fitted.pin.is_promotion != wanted.is_promotion {
             self.output.remark(format_args!("Ignoring --promoted option: {name} is not promotable"));
-            pin.is_promotion = false;
-        } else if pin.is_promotion && top != rsc {
-            (rsc, pin.resource) = (top, &status[top].id);
-            self.output.remark(format_args!("Using parent '{}' for move instead of '{name}'.", pin.resource));
+        } else if fitted.pin.resource != name {
+            self.output.remark(format_args!("Using parent '{}' for move instead of '{name}'.", fitted.pin.resource));
         }
-        match *Places::of(status, rsc).origins(pin.is_promotion) {
-            [origin] if origin == node && !self.options.force => Err(Failure::silent(exit::EXISTS)),
-            [origin] if origin != node && self.options.force => {
-                Ok(vec![pin, Pin { is_ban: true, node: &status[origin].name, ..pin }])
-            }
-            [_, _, ..] if !status[rsc].is_clone() && !pin.is_promotion => Err(Failure::silent(exit::MULTIPLE)),
-            _ => Ok(vec![pin]),
-        }
+
+        fitted.pins(status, self.options.force).map_err(|obstacle| match obstacle {
+            Obstacle::AlreadyThere => Failure::silent(exit::EXISTS),
+            Obstacle::MultipleActive => Failure::silent(exit::MULTIPLE),
+        })
     }
 
     /// Adds pins in place of those that contradict them.
     pub(super) fn add(&mut self, cib: &mut Cib, pins: &[Pin<'_>]) -> Outcome {
-        let status = self.status;
-        for old in replaced_by(status, pins) {
-            remove(cib, &old)?;
-            if !pins.iter().any(|new| old.is_named_after(new.resource)) {
-                self.output.error(format_args!("Removing constraint: {}", old.id()));
-            }
-        }
-        pins.iter().try_for_each(|pin| self.add_one(cib, pin))
+        moves::add(cib, self.status, pins, |old| self.announce_removal(old, pins)).map_err(refused)
     }
 
-    fn add_one(&self, cib: &mut Cib, pin: &Pin<'_>) -> Outcome {
-        let is_known = pin.is_ban && StoredPin::all(self.status).any(|old| old.pin.id() == pin.id());
-        let mut send = |promoted| {
-            let (mut section, constraint) = (Document::new(SECTION), pin.constraint(promoted));
-            section.insert_copy(section.root(), None, &constraint, constraint.root());
-            if is_known {
-                cib.change(Operation::Replace, SECTION, constraint)
-            } else {
-                cib.change(Operation::Modify, SECTION, section)
-            }
-        };
-        // schemas before 3.7 have only the old name
-        send("Promoted")
-            .or_else(|code| if pin.is_promotion && code == CibError::Schema { send("Master") } else { Err(code) })
-            .map_err(refused)
+    /// Upstream removes only the pins that are named after the resource, and does so silently.
+    fn announce_removal(&mut self, old: &Pin<'_>, pins: &[Pin<'_>]) {
+        if !pins.iter().any(|new| old.is_named_after(new.resource)) {
+            self.output.error(format_args!("Removing constraint: {}", old.id()));
+        }
     }
 
     fn announce(&mut self, pin: &Pin<'_>) {
@@ -157,7 +96,7 @@ impl<'a> Job<'a> {
             .map_err(|reason| Failure::new(exit::UNSATISFIED, format_args!("Resource '{name}' not moved: {reason}")))?;
         let mut waiter = Waiter::for_change(cib, self.options.timeout, self.status.input.release)?;
         let (backup, remedy) =
-            (Backup::take(cib, self.status, pins)?, format!("crm_resource --clear --resource {name}"));
+            (Backup::take(cib, self.status, pins).map_err(refused)?, format!("crm_resource --clear --resource {name}"));
         self.output.remark(format_args!("Waiting for {name} to move"));
         let moved = self.add(cib, pins).and_then(|()| {
             self.await_move(cib, pins, &mut waiter)?;
@@ -166,7 +105,7 @@ impl<'a> Job<'a> {
         });
         match moved {
             Ok(()) => self.output.remark(format_args!("Moved {name}, and removed the constraint")),
-            Err(_) => waiter.undo(cib, &remedy, |cib| backup.restore(cib))?,
+            Err(_) => waiter.undo(cib, &remedy, |cib| backup.restore(cib).map_err(refused))?,
         }
         moved
     }

@@ -1,19 +1,15 @@
 //! Restarts a resource, and restores the configuration in any case.
 
-use super::{
-    Job,
-    parameter::SECTION,
-    pin::Backup,
-    refused,
-    wait::{QUIET_PERIOD, Waiter},
-};
+use super::{Job, refused, wait::Waiter};
 use crate::{
     base::{Failure, Outcome, Output},
     cluster::cib::Cib,
 };
+use cluster_client::shared::idle::QUIET_PERIOD;
 use core_admin::{
     forecast,
-    parameter::{META, Parameter, Slot},
+    moves::Backup,
+    parameter::{META, Parameter, SECTION, Slot},
     pin::{Pin, StoredPin},
     restart::{Refusal, Restart, Stop},
 };
@@ -40,7 +36,7 @@ impl<'a> Job<'a> {
             StopMethod::Ban(ban, backup) => waiter.undo(
                 cib,
                 &format!("crm_resource --clear --resource {} --node {}", ban.resource, ban.node),
-                |cib| backup.restore(cib),
+                |cib| backup.restore(cib).map_err(refused),
             ),
             StopMethod::Roles(slots) => waiter.undo(
                 cib,
@@ -82,7 +78,7 @@ impl<'a> Job<'a> {
                     ));
                 }
                 self.output.is_quiet = true;
-                Ok(StopMethod::Ban(ban, Box::new(Backup::take(cib, status, &[ban])?)))
+                Ok(StopMethod::Ban(ban, Box::new(Backup::take(cib, status, &[ban]).map_err(refused)?)))
             }
             Ok(Stop::Disable(rsc)) => {
                 let stored = cib.query(Some(SECTION)).map_err(refused)?;

@@ -5,29 +5,15 @@ use crate::{
     base::{Explain, Failure, Outcome, Output, Signals, Tool},
     cluster::{
         cib::{self, Cib, NO_CIB},
-        nodes,
         watch::Watch,
     },
 };
-use core_admin::forecast;
+use cluster_client::shared::idle::{self, DEFAULT_TIMEOUT, Followed, Settled};
 use core_messages::exit;
 use core_status::Status;
 use core_types::Release;
-use nix::errno::Errno;
 use std::time::{Duration, Instant};
 
-const DEFAULT_TIMEOUT: Duration = Duration::from_secs(3600);
-/// Time without a change after which the effects of earlier commands have arrived.
-pub(super) const QUIET_PERIOD: Duration = Duration::from_millis(200);
-/// Time after which the state is checked although the CIB keeps changing. Also the time that the DC has for an answer.
-const CHECK_INTERVAL: Duration = Duration::from_secs(2);
-/// Time after which an empty plan is enough, although the CIB changes or the DC plans. Upstream's DC sleeps for a second after most
-/// changes, so one change a second keeps it from ever being idle.
-const PATIENCE: Duration = Duration::from_secs(5);
-/// The state of a DC that waits for its scheduler, and runs no actions.
-const PLANNING: &str = "S_POLICY_ENGINE";
-/// The state of a DC that waits for the results of actions.
-const IN_TRANSITION: &str = "S_TRANSITION_ENGINE";
 pub(super) const LOST: &str = "Could not obtain the current CIB";
 
 /// Waits for changes of the cluster.
@@ -76,46 +62,18 @@ impl Waiter {
         cib::status_of(self.watch.current(cib).or_fail(LOST)?, self.release)
     }
 
-    /// Returns whether the DC is idle, or may only wait for a delayed monitor. That of another host's cluster cannot be asked.
-    fn is_idle(&mut self, cib: &mut Cib, is_planning_enough: bool) -> Outcome<bool> {
-        match cib.is_local().then(|| nodes::ping(None, CHECK_INTERVAL, self.release)) {
-            None => Ok(true),
-            Some(Err(error)) if error == Errno::EACCES.into() => Err(error).or_fail("Could not connect to controller"),
-            // during an election, or while the controller restarts, nobody answers
-            Some(Err(_)) => Ok(false),
-            Some(Ok(pong)) if pong.state == IN_TRANSITION => Ok(forecast::has_delayed_monitor(&self.status(cib)?)),
-            Some(Ok(pong)) => Ok(pong.is_idle() || is_planning_enough && pong.state == PLANNING),
-        }
-    }
-
-    /// Waits until nothing is planned or running, the DC is idle, and the CIB is quiet; see also [`PATIENCE`]. Returns the state then.
+    /// Waits until the cluster is idle, and returns its state then.
     pub(super) fn settle(&mut self, cib: &mut Cib, output: &mut Output) -> Outcome<Status> {
         output.flush();
-        let begin = Instant::now();
-        loop {
-            let latest = self.deadline.min(Instant::now() + CHECK_INTERVAL);
-            while self.changes(cib, QUIET_PERIOD)? && Instant::now() < latest {}
-            let has_waited_long = begin.elapsed() >= PATIENCE;
-            let (is_idle, is_late) = (self.is_idle(cib, has_waited_long)?, Instant::now() >= self.deadline);
-            let is_quiet = !self.changes(cib, Duration::ZERO)? || Instant::now() >= latest || has_waited_long;
-            if !(is_idle && is_quiet || is_late) {
-                continue;
-            }
-            let status = self.status(cib)?;
-            let pending = forecast::pending_actions(&status);
-            if is_idle && pending.is_empty() {
-                return Ok(status);
-            } else if is_late {
-                output.remark("Pending actions:");
-                pending.iter().for_each(|action| output.remark(format_args!("\t{action}")));
-                return Err(Failure::new(
-                    exit::TIMEOUT,
-                    if pending.is_empty() { "There is no DC, or it is busy" } else { "" },
-                ));
-            }
-            // the plan costs too much to repeat it without a reason
-            self.changes(cib, latest.saturating_duration_since(Instant::now()))?;
-        }
+        let deadline = self.deadline;
+        let pending = match idle::settle(&mut Waiting { waiter: self, cib }, deadline)? {
+            Settled::Idle(status) => return Ok(*status),
+            Settled::Late(pending) => pending,
+        };
+
+        output.remark("Pending actions:");
+        pending.iter().for_each(|action| output.remark(format_args!("\t{action}")));
+        Err(Failure::new(exit::TIMEOUT, if pending.is_empty() { "There is no DC, or it is busy" } else { "" }))
     }
 
     /// Undoes a change, with a new connection if the old one is lost. `remedy` is the command for the user if that fails.
@@ -128,5 +86,31 @@ impl Waiter {
         undone.map_err(|failure| {
             Failure::new(failure.code, format_args!("Could not restore the configuration. Run: {remedy}"))
         })
+    }
+}
+
+/// A waiter with its CIB.
+struct Waiting<'a> {
+    waiter: &'a mut Waiter,
+    cib: &'a mut Cib,
+}
+
+impl Followed for Waiting<'_> {
+    type Error = Failure;
+
+    fn changes(&mut self, time: Duration) -> Outcome<bool> {
+        self.waiter.changes(self.cib, time)
+    }
+
+    fn status(&mut self) -> Outcome<Status> {
+        self.waiter.status(self.cib)
+    }
+
+    fn is_local(&self) -> bool {
+        self.cib.is_local()
+    }
+
+    fn refused(error: pacemaker_client::Error) -> Failure {
+        Failure::of_request("Could not connect to controller", error)
     }
 }

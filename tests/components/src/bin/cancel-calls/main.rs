@@ -1,4 +1,4 @@
-//! `cancel-calls cib|cmap|cpg PID` pauses the daemon with that process id, and cancels calls of an async client at random. It panics
+//! `cancel-calls cib|cluster|cmap|cpg PID` pauses the daemon with that process id, and cancels calls of an async client at random. It panics
 //! if order is lost, a cancelled call is sent later, or threads pile up. `SEEDS` selects the rounds.
 //!
 //! At the end, it leaves the daemon paused and calls open. The test that starts it checks that it exits, and resumes the daemon.
@@ -7,7 +7,7 @@ mod services;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use services::{Cib, Cmap, Cpg, Service};
+use services::{Cib, Cluster, Cmap, Cpg, Service};
 use std::fs;
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -27,12 +27,13 @@ const MOMENT: Duration = Duration::from_millis(5);
 #[tokio::main(flavor = "current_thread")]
 async fn main() {
     let arguments: Vec<String> = std::env::args().collect();
-    let [_, service, daemon] = &arguments[..] else { panic!("usage: cancel-calls cib|cmap|cpg PID") };
+    let [_, service, daemon] = &arguments[..] else { panic!("usage: cancel-calls cib|cluster|cmap|cpg PID") };
     let daemon = Daemon(Pid::from_raw(daemon.parse().expect("a process id")));
 
     let tasks = LocalSet::new();
     match service.as_str() {
         "cib" => tasks.run_until(check::<Cib>(&daemon)).await,
+        "cluster" => tasks.run_until(check::<Cluster>(&daemon)).await,
         "cmap" => tasks.run_until(check::<Cmap>(&daemon)).await,
         "cpg" => tasks.run_until(check::<Cpg>(&daemon)).await,
         _ => panic!("unknown service {service}"),

@@ -36,6 +36,25 @@ impl Service for Cib {
     }
 }
 
+/// The same through the typed client, whose operations each have a connection of their own.
+pub(crate) struct Cluster(cluster_client::Cluster);
+
+impl Service for Cluster {
+    async fn connect() -> Cluster {
+        Cluster(cluster_client::Cluster::connect().await.expect("a connection"))
+    }
+
+    async fn write(&self, number: u64) {
+        let node = format!("<node id='{number}' uname='node{number}'/>");
+        self.0.configure(Section::Nodes, &node).await.expect("a new node");
+    }
+
+    async fn arrivals(&self, first: u64, last: u64) -> Vec<u64> {
+        // The status has the nodes by name, and not in the order of their arrival.
+        Cib::connect().await.arrivals(first, last).await
+    }
+}
+
 /// Each number is a value of one key, which a tracker reports.
 pub(crate) struct Cmap(Client<cmap::Cmap>);
 
