@@ -11,6 +11,10 @@ use std::{
     sync::LazyLock,
 };
 
+/// Cleared room behind each structure. The library at run time may be newer than the headers of the build, and may have appended
+/// fields without changing its SONAME: 2.13 has added a pointer to `xmlAttr`.
+const SPARE_BYTES: usize = 16;
+
 /// libxml2's allocator, which a program may have replaced.
 #[derive(Clone, Copy)]
 struct Allocator {
@@ -146,11 +150,13 @@ impl Factory {
 
     #[inline]
     fn cleared<T>(&self) -> *mut T {
+        let size = size_of::<T>() + SPARE_BYTES;
+
         // SAFETY: an allocation of this size, aligned like any of malloc(3)
         unsafe {
-            let memory = unwrap_allocated((self.allocator.malloc)(size_of::<T>())).cast::<T>();
-            memory.write_bytes(0, 1);
-            memory.as_ptr()
+            let memory = unwrap_allocated((self.allocator.malloc)(size)).cast::<u8>();
+            memory.write_bytes(0, size);
+            memory.cast().as_ptr()
         }
     }
 
