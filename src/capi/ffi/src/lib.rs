@@ -27,7 +27,7 @@ pub use entry::{guard, guarded};
 pub use handle_state::HandleState;
 pub use handles::Handles;
 pub use memory::check_memory;
-pub use object::{Backlink, Handle, Object};
+pub use object::{Backlink, Handle, Object, Share};
 pub use pointers::{bytes, c_str, input, output, set, set_required};
 pub use ring::CRingId;
 pub use sys_lock::{Guard, Lock, Spare, Turn, Turns};

@@ -4,7 +4,8 @@
 //! exchanges its [`Handle`] for a share of the state, and the state reaches the public fields through its [`Backlink`].
 
 use std::cell::Cell;
-use std::ptr::null_mut;
+use std::fmt;
+use std::ptr::{null, null_mut};
 use std::rc::Rc;
 
 /// A C structure that owns a share of its private state.
@@ -17,6 +18,49 @@ pub unsafe trait Object {
 
     /// Returns the field that points to the state.
     fn state(&self) -> *const Self::State;
+}
+
+/// The field in which a structure keeps its share of the state. Safe code cannot make it point to anything else.
+#[repr(transparent)]
+pub struct Share<T: Object>(*const T::State);
+
+impl<T: Object> Share<T> {
+    /// The field of a structure whose state does not exist yet.
+    pub const NONE: Self = Share(null());
+
+    /// Keeps a share until the structure is dropped.
+    #[must_use]
+    pub fn new(state: Rc<T::State>) -> Self {
+        Share(Rc::into_raw(state))
+    }
+
+    /// Returns the pointer for [`Object::state`].
+    #[must_use]
+    pub fn as_ptr(&self) -> *const T::State {
+        self.0
+    }
+
+    /// Lends the state.
+    #[must_use]
+    pub fn get(&self) -> Option<&T::State> {
+        // SAFETY: null, or kept alive by this share
+        unsafe { self.0.as_ref() }
+    }
+}
+
+impl<T: Object> Drop for Share<T> {
+    fn drop(&mut self) {
+        if !self.0.is_null() {
+            // SAFETY: the share from `new`
+            drop(unsafe { Rc::from_raw(self.0) });
+        }
+    }
+}
+
+impl<T: Object> fmt::Debug for Share<T> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_tuple("Share").field(&self.0).finish()
+    }
 }
 
 /// The argument that names an object: null, or an object of this library that lives when the call begins.

@@ -8,7 +8,7 @@ use crate::subscribers::Subscribers;
 use crate::types::{Cib, Delegate, Dnotify, OpCallback, Operations, purpose, state, variant};
 use crate::xml::{Tree, XmlOut, to_node};
 use capi_ffi::pacemaker::{log, results};
-use capi_ffi::{Backlink, Object, Text};
+use capi_ffi::{Backlink, Object, Share, Text};
 use core_messages::cib::{CallOptions, Command, Operation};
 use core_xml::Document;
 use glib_sys::GList;
@@ -111,20 +111,19 @@ impl Outcome {
     }
 }
 
-// SAFETY: `Connection::create` stores a share in the field, and only `Connection::free` releases it
+// SAFETY: the structure owns this share
 unsafe impl Object for Cib {
     type State = Connection;
 
     fn state(&self) -> *const Connection {
-        self.connection.cast()
+        self.connection.as_ptr()
     }
 }
 
 impl Cib {
     /// Returns the client's ids, or `None` without a variant.
     pub(crate) fn client_ids(&self) -> Option<ClientIds> {
-        // SAFETY: the structure has a share of its connection, and no callback can free it here
-        Some(unsafe { &*self.state() }.variant()?.client_ids())
+        Some(self.connection.get()?.variant()?.client_ids())
     }
 }
 
@@ -150,7 +149,7 @@ impl Connection {
             variant: kind,
             call_id: 1,
             call_timeout: 0,
-            connection: null(),
+            connection: Share::NONE,
             delegate: variant.is_some().then_some(delegate),
             notify_list: null_mut(),
             #[cfg(not(pacemaker_3))]
@@ -168,7 +167,9 @@ impl Connection {
             transaction: Cell::default(),
             user: RefCell::default(),
         });
-        connection.object.set(|cib| &mut cib.connection, Rc::into_raw(Rc::clone(&connection)).cast());
+
+        // SAFETY: the box from above, which nobody else knows yet
+        unsafe { (*object).connection = Share::new(Rc::clone(&connection)) };
         connection
     }
 
@@ -179,8 +180,8 @@ impl Connection {
         // A callback of the sign-off may have freed it already.
         let object = self.object.take();
         if !object.is_null() {
-            // SAFETY: the box and the share of `create`; `take` returns them only once
-            drop(unsafe { Rc::from_raw(Box::from_raw(object).state()) });
+            // SAFETY: the box of `create`, which `take` returns only once
+            drop(unsafe { Box::from_raw(object) });
         }
         result
     }

@@ -2,7 +2,7 @@
 
 use crate::xml::XmlOut;
 use capi_ffi::pacemaker::call;
-use capi_ffi::{Handle, In, Out, Text};
+use capi_ffi::{Handle, In, Out, Share, Text};
 use glib_sys::{GList, gboolean};
 use std::ffi::{c_char, c_int, c_uint, c_void};
 use sys_xml::{live::Node, node::XmlNode};
@@ -64,8 +64,7 @@ pub(crate) struct Cib {
     pub(crate) call_id: c_int,
     /// Seconds.
     pub(crate) call_timeout: c_int,
-    /// A share of the `Connection`. Only its module uses the fields.
-    pub(crate) connection: *const c_void,
+    pub(crate) connection: Share<Cib>,
     pub(crate) delegate: Option<Delegate>,
     pub(crate) notify_list: *mut GList,
     #[cfg(not(pacemaker_3))]

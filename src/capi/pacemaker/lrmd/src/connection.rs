@@ -4,7 +4,7 @@
 use crate::types::{Event, EventCallback, Lrmd, Operations, ProxyCallback};
 use crate::xml;
 use capi_ffi::pacemaker::{call, log, results};
-use capi_ffi::{Backlink, Object, Out, write_optional};
+use capi_ffi::{Backlink, Object, Out, Share, write_optional};
 use core_messages::executor::rc_of;
 use core_types::Release;
 use core_xml::{Document, Form};
@@ -66,23 +66,16 @@ pub(crate) struct Connection {
 impl Lrmd {
     /// Creates the structure, which keeps a share of its connection.
     pub(crate) fn new(operations: Operations, connection: Rc<Connection>) -> Lrmd {
-        Lrmd { operations: Some(Box::new(operations)), connection: Rc::into_raw(connection).cast() }
+        Lrmd { operations: Some(Box::new(operations)), connection: Share::new(connection) }
     }
 }
 
-// SAFETY: the field has the share from `new` until `drop`
+// SAFETY: the structure owns this share
 unsafe impl Object for Lrmd {
     type State = Connection;
 
     fn state(&self) -> *const Connection {
-        self.connection.cast()
-    }
-}
-
-impl Drop for Lrmd {
-    fn drop(&mut self) {
-        // SAFETY: the share from `new`
-        drop(unsafe { Rc::from_raw(self.state()) });
+        self.connection.as_ptr()
     }
 }
 

@@ -1,7 +1,7 @@
 //! The structures of `crm/lrmd.h`.
 
 use capi_ffi::pacemaker::{Chain, KeyValue, Link, OwnedTable, OwnedText, call};
-use capi_ffi::{Handle, InOut, Out, Text};
+use capi_ffi::{Handle, InOut, Out, Share, Text};
 use glib_sys::GList;
 use std::ffi::{CStr, c_int, c_uint, c_void};
 use std::mem::{ManuallyDrop, swap};
@@ -164,6 +164,5 @@ pub(crate) struct Operations {
 #[derive(Debug)]
 pub(crate) struct Lrmd {
     pub(crate) operations: Option<Box<Operations>>,
-    /// A share of the `Connection`. Only its module uses this.
-    pub(crate) connection: *const c_void,
+    pub(crate) connection: Share<Lrmd>,
 }

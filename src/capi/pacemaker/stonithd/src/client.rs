@@ -9,7 +9,7 @@ use crate::notifications::Notifications;
 use crate::results::legacy_code;
 use crate::types::{Functions, Stonith, state};
 use capi_ffi::pacemaker::{Ipc, Source, Watch, Watched, dispatch_events, log, parse, results};
-use capi_ffi::{Backlink, Object, Out, write_optional};
+use capi_ffi::{Backlink, Object, Out, Share, write_optional};
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{self, Call, FenceResult, Notification, Options, Request, code};
 use core_xml::Form;
@@ -51,25 +51,18 @@ impl Stonith {
             call_id: 1,
             #[cfg(not(pacemaker_3))]
             call_timeout: 0,
-            client: Rc::into_raw(client).cast(),
+            client: Share::new(client),
             functions: Some(Box::new(functions)),
         }
     }
 }
 
-// SAFETY: the field has the share from `new` until `drop`
+// SAFETY: the structure owns this share
 unsafe impl Object for Stonith {
     type State = Client;
 
     fn state(&self) -> *const Client {
-        self.client.cast()
-    }
-}
-
-impl Drop for Stonith {
-    fn drop(&mut self) {
-        // SAFETY: the share from `new`
-        drop(unsafe { Rc::from_raw(Object::state(self)) });
+        self.client.as_ptr()
     }
 }
 

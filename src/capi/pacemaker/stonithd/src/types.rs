@@ -1,7 +1,7 @@
 //! The structures of `crm/stonith-ng.h`.
 
 use capi_ffi::pacemaker::{ActionResult, Chain, KeyValue, Link, OwnedText, call};
-use capi_ffi::{Backlink, Handle, In, InOut, Out, Text};
+use capi_ffi::{Backlink, Handle, In, InOut, Out, Share, Text};
 use std::ffi::{c_int, c_long, c_uint, c_void};
 
 /// `enum stonith_state`.
@@ -42,8 +42,7 @@ pub(crate) struct Stonith {
     /// Not used.
     #[cfg(not(pacemaker_3))]
     pub(crate) call_timeout: c_int,
-    /// A share of the `Client`. Only its module uses this.
-    pub(crate) client: *const c_void,
+    pub(crate) client: Share<Stonith>,
     pub(crate) functions: Option<Box<Functions>>,
 }
 
