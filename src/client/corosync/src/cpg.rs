@@ -146,8 +146,8 @@ impl Cpg {
     /// Waits while the connection or the process is still leaving a group.
     ///
     /// # Errors
-    /// Upstream's daemon never lets a connection join again, so use a new one. The error is [`CsError::Exist`] for the same group,
-    /// and [`CsError::Busy`] after 5 seconds for another.
+    /// Up to 3.2.0, upstream's daemon never lets a connection join again, so use a new one. The error is [`CsError::Exist`] for
+    /// the same group, and [`CsError::Busy`] after 5 seconds for another.
     pub fn join(&self, group: GroupName) -> Result<(), CsError> {
         let timeout = if self.connection.client.is_systole() { Duration::MAX } else { UPSTREAM_LEAVE_TIMEOUT };
 

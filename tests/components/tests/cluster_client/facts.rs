@@ -30,7 +30,7 @@ pub(crate) fn in_status(status: &Status, report: &Document) -> Vec<String> {
         add_resource(resource, "", &mut facts);
     }
     for failure in &status.failures {
-        let key = format!("{}_{}_{}", failure.resource, failure.operation, failure.interval.as_millis());
+        let key = format!("{}_{}", failure.operation, failure.interval.as_millis());
         facts.push(format!(
             "failure {key} {} {} {:?}",
             failure.node,
@@ -156,15 +156,23 @@ fn describe_primitive(report: &Document, primitive: Element) -> String {
     format!("resource {path}/{} {} {role} {flags} {nodes:?}", field("id"), field("resource_agent"))
 }
 
+/// Returns whether each failure has the resource that the report names. In old CIBs, that name is mixed with a parent's or a number.
+pub(crate) fn have_same_failed_resources(status: &Status, report: &Document) -> bool {
+    let failures = report.walk(report.root()).nodes().filter(|element| report.is_named(*element, "failure"));
+    failures.zip(&status.failures).all(|(shown, typed)| key_of(report, shown).contains(&typed.resource))
+}
+
+fn key_of(report: &Document, failure: Element) -> &str {
+    report.attribute(failure, "op_key").or(report.id(failure)).unwrap_or_default()
+}
+
 fn describe_failure(report: &Document, failure: Element) -> String {
     let field = |name| report.attribute(failure, name).unwrap_or_default();
-    let key = report.attribute(failure, "op_key").unwrap_or(field("id"));
-    let (resource, task, interval) = core_status::split_operation_key(key).expect("an operation's key");
+    let (_, task, interval) = core_status::split_operation_key(key_of(report, failure)).expect("an operation's key");
 
     // The reason is escaped twice.
     let reason: Document = format!("<a text=\"{}\"/>", field("exitreason")).parse().expect("XML");
     let reason = reason.attribute(reason.root(), "text").filter(|text| !text.is_empty()).unwrap_or("none");
 
-    let resource = core_status::without_instance(resource);
-    format!("failure {resource}_{task}_{interval} {} {} {reason:?}", field("node"), field("exitcode"))
+    format!("failure {task}_{interval} {} {} {reason:?}", field("node"), field("exitcode"))
 }

@@ -28,7 +28,10 @@ fn compare(step: usize) {
 
         let report = Document::parse_file(output.stdout, Limits::default()).expect("XML");
         let expected = facts::in_report(&report);
-        let found = facts::in_status(&Status::from_file(file).expect("a CIB"), &report);
+        let status = Status::from_file(file).expect("a CIB");
+        assert!(facts::have_same_failed_resources(&status, &report), "{}: {:?}", file.display(), status.failures);
+
+        let found = facts::in_status(&status, &report);
         if expected != found {
             let only_in = |one: &[String], other: &[String]| one.iter().find(|fact| !other.contains(fact)).cloned();
             let (missing, extra) = (only_in(&expected, &found), only_in(&found, &expected));

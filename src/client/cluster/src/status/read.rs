@@ -56,36 +56,10 @@ impl Status {
             has_quorum: cib.attribute(cib.root(), "have-quorum").is_some_and(is_true),
             is_in_maintenance: state.options.maintenance_mode,
             nodes: state.nodes.ids().map(|node| read_node(&state, node)).collect(),
-            resources: listed(view).into_iter().map(|rsc| read_resource(&state, &[rsc])).collect(),
-            failures: failures(view).map(|failure| read_failure(&state, failure)).collect(),
+            resources: view.listed().into_iter().flatten().map(|rsc| read_resource(&state, &[rsc])).collect(),
+            failures: view.failures().map(|failure| read_failure(&state, failure)).collect(),
             tickets: state.tickets.iter().map(ticket).collect(),
         }
-    }
-}
-
-fn listed(view: View<'_>) -> Vec<RscId> {
-    let status = view.status;
-    status
-        .resources
-        .outermost()
-        .iter()
-        .copied()
-        .filter(|rsc| status.is_active(*rsc, true) || !status[*rsc].is(RscFlags::ORPHAN))
-        .collect()
-}
-
-fn failures(view: View<'_>) -> impl Iterator<Item = &core_status::Failure> {
-    view.status.failures.iter().filter(|failure| {
-        core_status::split_operation_key(&failure.entry.key).is_some() && !failure.entry.is_impossible_probe()
-    })
-}
-
-fn shown_role(status: &State, rsc: RscId) -> core_status::Role {
-    match status[rsc].role {
-        core_status::Role::Started if status[status.resources.top_level(rsc)].is(RscFlags::PROMOTABLE) => {
-            core_status::Role::Unpromoted
-        }
-        role => role,
     }
 }
 
@@ -238,7 +212,7 @@ fn places(state: &State, copies: &[RscId]) -> (Vec<String>, Vec<String>) {
 
 fn read_instance(state: &State, rsc: RscId) -> Instance {
     let resource = &state[rsc];
-    let role = match shown_role(state, rsc) {
+    let role = match state.shown_role(rsc) {
         core_status::Role::Unknown => Role::Unknown,
         core_status::Role::Stopped => Role::Stopped,
         core_status::Role::Started => Role::Started,

@@ -10,8 +10,8 @@ use crate::{
 };
 use std::{collections::HashMap, sync::OnceLock};
 
-/// A tree with one element at its root.
-#[derive(Clone, Debug)]
+/// A tree with one element at its root. `Display` and `Debug` write it as XML.
+#[derive(Clone)]
 pub struct Document {
     /// The nodes; `None` for released ones until their place is used again.
     nodes: Vec<Option<Node>>,

@@ -19,7 +19,7 @@ use crate::{
     tree::{Step, Tree},
 };
 use core_types::{Release, text::to_bytes};
-use std::borrow::Cow;
+use std::{borrow::Cow, fmt};
 
 /// The layout of a tree's text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -123,6 +123,22 @@ impl Document {
             Cow::Owned(bytes) => bytes,
             Cow::Borrowed(_) => text.into_bytes(),
         }
+    }
+}
+
+impl fmt::Display for Document {
+    /// Writes one line without the text between elements, or with `{:#}` indented lines with that text.
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let form = if formatter.alternate() { Form::WithText } else { Form::Compact };
+        let mut text = String::new();
+        write_text(self, self.root(), form, escape_for_any_parser, Attributes::All, &mut text);
+        formatter.write_str(text.trim_end())
+    }
+}
+
+impl fmt::Debug for Document {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, formatter)
     }
 }
 

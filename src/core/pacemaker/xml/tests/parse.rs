@@ -161,3 +161,12 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_document_is_displayed_as_the_xml_that_it_was_read_from() {
+    let text = r#"<a name="ü &quot;&#10;"><b/></a>"#;
+    let document: Document = text.parse().unwrap();
+    assert_eq!(document.to_string(), text);
+    assert_eq!(format!("{document:?}"), text);
+    assert_eq!(format!("{document:#}").lines().nth(1), Some("  <b/>"));
+}

@@ -11,7 +11,7 @@ use core_xml::escaped;
 
 impl<'a> View<'a> {
     /// Returns the failed operations that are shown. A probe that cannot succeed on a node is no failure for users.
-    fn failures(self) -> impl Iterator<Item = &'a Failure> {
+    pub fn failures(self) -> impl Iterator<Item = &'a Failure> {
         self.status.failures.iter().filter(move |Failure { entry, node, .. }| {
             let is_wanted = split_operation_key(&entry.key).is_some_and(|(id, ..)| self.wants_id(id));
             is_wanted && self.has_node(*node) && !entry.is_impossible_probe()

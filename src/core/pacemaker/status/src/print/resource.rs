@@ -139,7 +139,7 @@ impl View<'_> {
         let has_several_nodes = resource.running_on.len() > 1;
         let node = node.or(lock).filter(|_| !has_several_nodes && !self.has(Details::NO_NODES));
         let mut text = format!("{name}\t({}):\t", agent_name(status, rsc));
-        let role = shown_role(status, rsc);
+        let role = status.shown_role(rsc);
         if resource.is(RscFlags::ORPHAN) {
             text += " ORPHANED";
         }
@@ -200,11 +200,14 @@ fn primitive_remarks(view: View<'_>, rsc: RscId, node: Option<NodeIndex>) -> Str
     in_brackets(&remarks)
 }
 
-/// Returns the current role for display: a started instance of a promotable clone is shown as unpromoted.
-pub(super) fn shown_role(status: &Status, rsc: RscId) -> Role {
-    match status[rsc].role {
-        Role::Started if status[status.resources.top_level(rsc)].is(RscFlags::PROMOTABLE) => Role::Unpromoted,
-        role => role,
+impl Status {
+    /// Returns the current role for display: a started instance of a promotable clone is shown as unpromoted.
+    #[must_use]
+    pub fn shown_role(&self, rsc: RscId) -> Role {
+        match self[rsc].role {
+            Role::Started if self[self.resources.top_level(rsc)].is(RscFlags::PROMOTABLE) => Role::Unpromoted,
+            role => role,
+        }
     }
 }
 

@@ -116,7 +116,8 @@ impl<'a> View<'a> {
     }
 
     /// Returns the outermost resources for the list of resources, wanted or not. Returns `None` if nodes show them all.
-    pub(super) fn listed(self) -> Option<Vec<RscId>> {
+    #[must_use]
+    pub fn listed(self) -> Option<Vec<RscId>> {
         let status = self.status;
         let is_listed = |rsc: &RscId| match status.is_active(*rsc, true) {
             false if status[*rsc].is(RscFlags::ORPHAN) => false,

@@ -1,10 +1,6 @@
 //! Shows the state of a cluster to programs.
 
-use super::{
-    Details, Markup, View,
-    collective::configured_role_name,
-    resource::{pending_state, shown_role},
-};
+use super::{Details, Markup, View, collective::configured_role_name, resource::pending_state};
 use crate::{Intent, Kind, NodeIndex, NodeKind, RscFlags, RscId, Standby, Task};
 use core_types::Change;
 
@@ -124,7 +120,7 @@ impl View<'_> {
         let class = definition.class.as_deref().unwrap_or("unknown");
         let agent = definition.agent.as_deref().unwrap_or("unknown");
         let pending = resource.pending.as_ref().filter(|_| self.has(Details::PENDING)).map(|(task, _)| task);
-        let role = pending.and_then(pending_state).unwrap_or(shown_role(status, rsc).name());
+        let role = pending.and_then(pending_state).unwrap_or(status.shown_role(rsc).name());
         markup
             .begin("resource")
             .attribute("id", status.resources.printable_id(rsc))
