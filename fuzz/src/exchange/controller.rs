@@ -5,12 +5,12 @@ use super::{Daemons, Exchange, Wire, each_request, host, hosts, kind, script};
 use crate::edit::{check, parse};
 use core_cib::Cib;
 use core_cib_model::values::{DateTime, FenceAction};
-use core_controller::{Action, Agent, ConnectFailure, Controller, Now, RemoteAction, Settings};
+use core_controller::{Action, Agent, ConnectFailure, Controller, FencerPurpose, Now, RemoteAction, Settings};
 use core_messages::{
     cib::{CallOptions, Command, Operation},
     controller::{Request, add_data, part, task},
     executor::{self, ResultNotice},
-    fencer::{self, Call, FenceResult, Fencing, Report},
+    fencer::{self, Call, FenceResult, Fencing, Notification, Report},
     scheduler,
 };
 use core_status::{Input, Status};
@@ -34,7 +34,8 @@ enum Sender {
     /// The executor of the controller's node, or of a remote node.
     Executor(Option<String>),
     Metadata(Agent),
-    Fencer,
+    /// The fencer, with a notification or the result of a call.
+    Fencer(Option<FencerPurpose>),
     Scheduler,
     /// The CIB manager, with a notification.
     Cib,
@@ -98,7 +99,7 @@ impl Controllers {
                 );
             }
             Action::ReadMetadata(agent) => wire.send((Sender::Metadata(agent), node), parse(METADATA)),
-            Action::Fencer(id, call) => answer_as_fencer(node, id, &call, wire),
+            Action::Fencer(purpose, call) => answer_as_fencer(node, purpose, &call, wire),
             Action::Plan(reference, cib) => {
                 self.last_number += 1;
                 let status =
@@ -156,13 +157,13 @@ fn result_of(request: &Document, call: i32, now: Now) -> Document {
 }
 
 /// Sends the reply to a node's call, and notifies both nodes if it has fenced a node.
-fn answer_as_fencer(node: usize, id: i32, call: &Call, wire: &mut Wire<(Sender, usize)>) {
-    wire.send((Sender::Fencer, node), fencer::reply_to(&call.document("", id), &FenceResult::success()));
+fn answer_as_fencer(node: usize, purpose: Option<FencerPurpose>, call: &Call, wire: &mut Wire<(Sender, usize)>) {
+    wire.send((Sender::Fencer(purpose), node), fencer::reply_to(&call.document("", 2), &FenceResult::success()));
     let fencer::Request::Fence { target, action, .. } = call.request.clone() else { return };
     let (origin, client_name) = (Some(host(node).name), Some(format!("controller.{node}")));
     let fencing = Fencing { target, action: FenceAction::of(&action), origin, client_name, ..Fencing::default() };
     let report = Report { fencing, delegate: None, merged: false, is_final: true, result: FenceResult::success() };
-    (0..2).for_each(|node| wire.send((Sender::Fencer, node), fencer::fenced(&report)));
+    (0..2).for_each(|node| wire.send((Sender::Fencer(None), node), fencer::fenced(&report)));
 }
 
 /// Returns a tool's request to a node's controller, or to the DC. `data` is its content.
@@ -231,11 +232,17 @@ impl Daemons for Controllers {
             Sender::Metadata(agent) => {
                 machine.handle_metadata(&agent, Some(&message.text(message.root(), Form::Compact)), now);
             }
-            Sender::Fencer => {
-                if let Some(message) = core_messages::fencer::Notification::of(&message) {
-                    machine.handle_fencer_message(message, now);
+            Sender::Fencer(purpose) => match (Notification::of(&message), purpose) {
+                (Some(Notification::Result(_, result)), Some(purpose)) => {
+                    machine.handle_fencer_result(purpose, Ok(result), now);
                 }
-            }
+                (Some(Notification::Event(name, details)), _) => {
+                    if let Some(topic) = fencer::Event::named(&name) {
+                        machine.handle_fencer_notification(topic, &details, now);
+                    }
+                }
+                _ => {}
+            },
             Sender::Scheduler => {
                 if let Some((reference, graph, input)) = scheduler::planned_in(&message) {
                     machine.handle_graph(reference, graph, input, now);

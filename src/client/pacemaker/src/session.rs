@@ -109,7 +109,7 @@ impl fmt::Debug for Request {
 }
 
 /// A session's call ids, and its open calls: those whose results arrive as events. `T` is what it must remember of each.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Calls<T> {
     last: CallId,
     open: BTreeMap<CallId, (T, Option<Instant>)>,
@@ -180,6 +180,12 @@ impl<T> Calls<T> {
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
         self.deadlines.first().map(|(deadline, _)| *deadline)
+    }
+
+    /// Returns the number of open calls.
+    #[must_use]
+    pub fn len(&self) -> usize {
+        self.open.len()
     }
 
     /// Returns whether no call is open.

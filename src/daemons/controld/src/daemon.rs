@@ -22,6 +22,7 @@ use core_peers::Kind;
 use core_types::{Level, paths};
 use core_xml::{Document, Limits};
 use corosync_client::quorum::Quorum;
+use pacemaker_controld::{Exit, FencerSession, Input};
 use std::{
     cell::Cell,
     path::Path,
@@ -43,16 +44,6 @@ use tokio::{
 const ATTEMPTS: u32 = 600;
 /// Interval at which the load is read.
 const LOAD_INTERVAL: Duration = Duration::from_secs(30);
-/// Maximum time for the last changes of the CIB when the daemon ends.
-const LAST_CHANGES_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// How the daemon ends.
-#[derive(Clone, Copy)]
-struct Exit {
-    code: u8,
-    /// Whether the last changes are sent and the group is left in order.
-    is_orderly: bool,
-}
 
 /// The controller.
 pub(crate) struct Daemon {
@@ -88,7 +79,7 @@ fn settings(logger: &Logger) -> Option<Settings> {
     Some(Settings {
         release: sys_pacemaker_daemon::release(),
         id: sys_os::uuid().ok()?,
-        fencer_client: format!("{}.{}", crate::fencer::CLIENT, std::process::id()),
+        fencer_client: format!("{}.{}", FencerSession::CLIENT, std::process::id()),
         nodes: sys_pacemaker_daemon::configured_nodes(logger),
         cluster_name: sys_pacemaker_daemon::cluster_name(logger),
         has_watchdog: sys_pacemaker_daemon::sbd_pid().is_some(),
@@ -189,7 +180,7 @@ impl Daemon {
                     machine.handle(|controller, now| controller.handle_metadata(&agent, text.as_deref(), now));
                 });
             }
-            Action::Fencer(id, call) => self.fencer.send(id, call),
+            Action::Fencer(purpose, call) => self.fencer.send(&self.machine, purpose, call),
             Action::FindSbd => {
                 if sys_pacemaker_daemon::sbd_pid().is_some() {
                     self.machine.handle(Controller::handle_sbd_found);
@@ -206,8 +197,8 @@ impl Daemon {
                 // Without the file, the next controller is only more careful.
                 let _ignored = std::fs::File::create(Path::new(paths::RUNTIME).join(STOP_MARKER));
             }
-            Action::Leave(code) => self.exit.set(self.exit.get().or(Some(Exit { code, is_orderly: true }))),
-            Action::Exit(code) => self.exit.set(self.exit.get().or(Some(Exit { code, is_orderly: false }))),
+            Action::Leave(code) => self.exit.set(self.exit.get().or(Some(Exit::orderly(code, Instant::now())))),
+            Action::Exit(code) => self.exit.set(self.exit.get().or(Some(Exit::immediate(code, Instant::now())))),
             Action::Log(_) => {} // the machine has logged it
         }
     }
@@ -261,29 +252,20 @@ impl Daemon {
     /// Passes a reply or notification of the CIB manager to the controller. Has the alerts read again if they may have
     /// changed.
     fn handle_cib_event(self: &Rc<Daemon>, event: CibEvent) {
-        match event {
-            CibEvent::Answer(number, result) => {
-                self.machine.handle(|controller, now| controller.handle_cib_reply(number, result, now));
-            }
-            CibEvent::Notification(message) => {
-                if core_pacemaker_daemon::alerts::is_relevant(&message) {
-                    self.alerts_changed.notify_one();
-                }
-                self.machine.handle(|controller, now| controller.handle_cib_event(&message, now));
-            }
+        if matches!(&event, CibEvent::Notification(message) if core_pacemaker_daemon::alerts::is_relevant(message)) {
+            self.alerts_changed.notify_one();
         }
+        self.machine.handle_input(Input::Cib(event));
     }
 
-    /// Carries out the controller's actions until it exits, and returns the exit code. Before an orderly exit, waits up
-    /// to [`LAST_CHANGES_TIMEOUT`] for queued changes of the CIB and of attributes.
+    /// Carries out the controller's actions until it exits, and returns the exit code. Before an orderly exit, waits a
+    /// while for queued changes of the CIB and of attributes.
     async fn run_controller(self: &Rc<Daemon>) -> u8 {
-        let mut ends_at = None;
         loop {
             self.machine.take_actions().into_iter().for_each(|action| self.carry_out(action));
-            if let Some(Exit { code, is_orderly }) = self.exit.get() {
-                let ends_at = *ends_at.get_or_insert_with(|| Instant::now() + LAST_CHANGES_TIMEOUT);
-                if !is_orderly || (self.cib.is_idle() && self.attributes.is_idle()) || Instant::now() >= ends_at {
-                    return code;
+            if let Some(exit) = self.exit.get() {
+                if exit.is_due(self.cib.is_idle() && self.attributes.is_idle(), Instant::now()) {
+                    return exit.code;
                 }
                 tokio::time::sleep(Duration::from_millis(1)).await;
                 continue;

@@ -1,12 +1,10 @@
 //! The connection to the local executor.
 
 use crate::{machine::Machine, queues::Queue};
-use pacemaker_client::{
-    CALL_TIMEOUT,
-    executor::{AsyncClient, Command, Error, Settings, Timeouts},
-};
+use pacemaker_client::executor::{AsyncClient, Command, Error};
+use pacemaker_controld::{Input, executor_settings};
 use std::time::Duration;
-use sys_pacemaker_daemon::exit;
+use sys_pacemaker_daemon::{exit, nearest_release};
 
 /// Maximum number of attempts to connect.
 const ATTEMPTS: u32 = 300;
@@ -18,13 +16,7 @@ impl Executor {
     /// Connects and registers. Retries for about 30 seconds, because the executor may still be starting. Returns `None`
     /// if that fails.
     pub(crate) async fn connect(buffer: usize) -> Option<Executor> {
-        let settings = Settings {
-            timeouts: Timeouts::Extended(CALL_TIMEOUT),
-            is_verbatim: false,
-            wants_inheritance: true,
-            ..Settings::new("crmd")
-        };
-
+        let settings = executor_settings(nearest_release());
         for _ in 0..ATTEMPTS {
             match AsyncClient::connect_with(settings.clone(), buffer).await {
                 Ok(client) => return Some(Executor(client)),
@@ -42,12 +34,12 @@ impl Executor {
             loop {
                 let (number, command) = commands.next().await;
                 let reply = client.call(&command).await.ok();
-                machine.handle(|controller, now| controller.handle_executor_reply(number, reply.as_ref(), now));
+                machine.handle_input(Input::ExecutorReply(number, reply));
             }
         };
         let receive = async {
             while let Ok(event) = client.next_event().await {
-                machine.handle(|controller, now| controller.handle_executor_event(None, event.notice().message(), now));
+                machine.handle_input(Input::ExecutorEvent(None, event));
             }
         };
         tokio::select! {

@@ -1,77 +1,92 @@
-//! The connection to the fencer. The controller numbers and times its calls itself, because a request to fence begins before there
-//! is a connection.
+//! The connection to the fencer.
 
 use crate::{
     machine::Machine,
     queues::{Queue, RETRY_DELAY},
 };
-use core_controller::Controller;
-use core_messages::fencer::{self, Call, Notification};
+use core_controller::{Controller, FencerPurpose, NoResult};
+use core_messages::fencer::{self, Call};
 use core_types::Level;
 use pacemaker_client::{
-    CallId,
-    fencer::{AsyncClient, Event, Topic},
+    CALL_TIMEOUT, Error,
+    fencer::Session,
+    session::Request,
+    tokio::{Connection, Driver},
 };
-use std::rc::Rc;
+use pacemaker_controld::{FencerSession, Input};
+use std::{cell::RefCell, rc::Rc, time::Instant};
 
-/// Name with which the controller registers. The fencer adds its process id.
-pub(crate) const CLIENT: &str = "pacemaker-controld";
-/// The notifications that the controller needs.
-const TOPICS: [Topic; 2] = [Topic::Fence, Topic::HistorySynchronized];
-
-/// The controller's requests with their call ids.
+/// The current connection, if there is one.
 #[derive(Default)]
-pub(crate) struct Fencer(Queue<(i32, Call)>);
+pub(crate) struct Fencer(RefCell<Option<Rc<Channel>>>);
 
 impl Fencer {
-    /// Queues a request for the current connection.
-    pub(crate) fn send(&self, id: i32, call: Call) {
-        self.0.push((id, call));
+    /// Queues a request for the current connection. Its time runs from now, even if a hung fencer keeps it from being sent.
+    pub(crate) fn send(&self, machine: &Machine, purpose: Option<FencerPurpose>, call: Call) {
+        if let Some(channel) = &*self.0.borrow()
+            && let Some(request) = channel.driver.with_session(|session| session.post(purpose, call, Instant::now()))
+        {
+            channel.requests.push(request);
+        } else if let Some(purpose) = purpose {
+            machine.handle_input(Input::FencerResult(purpose, Err(NoResult::Disconnected)));
+        }
     }
 
     /// Sends requests and passes the fencer's messages to the controller, forever. Connects again if the fencer is lost.
     pub(crate) async fn serve(self: Rc<Fencer>, machine: Rc<Machine>) {
         loop {
-            let Ok(connection) = AsyncClient::connect_with(CLIENT, machine.buffer, &TOPICS).await else {
+            let Ok(channel) = Channel::open(machine.buffer).await.map(Rc::new) else {
                 tokio::time::sleep(RETRY_DELAY).await;
                 continue;
             };
             machine.log(Level::Notice, "te_connect_stonith", "Fencer successfully connected");
-            // the controller has given up the requests for the former connection
-            self.0.take_latest();
+            self.0.replace(Some(channel.clone()));
             machine.handle(Controller::handle_fencer_connected);
-            let send = async {
-                loop {
-                    let (id, call) = self.0.next().await;
-                    if connection.send_with_id(CallId(id), &call).await.is_err() {
-                        return;
-                    }
-                }
-            };
-            let receive = async {
-                while let Ok(event) = connection.next_event().await {
-                    if let Some(message) = message_for_controller(event) {
-                        machine.handle(|controller, now| controller.handle_fencer_message(message, now));
-                    }
-                }
-            };
-            tokio::select! {
-                () = send => {}
-                () = receive => {}
-            }
+
+            channel.serve(&machine).await;
+
+            self.0.take();
             machine.logger().log_closed(fencer::NAME);
             machine.log(Level::Critical, "tengine_stonith_connection_destroy", "Fencing daemon connection failed");
-            machine.handle(Controller::handle_fencer_lost);
+            for input in channel.driver.with_session(|session| session.close(Instant::now())) {
+                machine.handle_input(input);
+            }
         }
     }
 }
 
-/// Converts an event of the session, which awaits none of the controller's calls.
-fn message_for_controller(event: Event) -> Option<Notification> {
-    match event {
-        Event::OtherResult { call, result } => Some(Notification::Result(call.0, result)),
-        Event::TimeoutUpdate { call, seconds, .. } => Some(Notification::Timeout(call.0, fencer::decode_time(seconds))),
-        Event::Notification { topic, details } => Some(Notification::Event(topic.name().to_owned(), details)),
-        Event::OtherNotification { .. } | Event::Finished { .. } => None,
+/// A registered connection, and the requests that wait for it.
+struct Channel {
+    driver: Driver<FencerSession>,
+    requests: Queue<Request>,
+}
+
+impl Channel {
+    /// Connects, registers and subscribes. `buffer` is the size of the IPC buffer in bytes.
+    async fn open(buffer: usize) -> Result<Channel, Error> {
+        let session = Session::new(CALL_TIMEOUT);
+        let registration = session.registration(Some(FencerSession::CLIENT));
+        let driver = Driver::local(Connection::connect(fencer::NAME, buffer).await?, FencerSession::new(session));
+
+        let welcome = driver.call(registration).await?;
+        driver.with_session(|session| session.inner().handle_welcome(&welcome))?;
+        for topic in FencerSession::TOPICS {
+            driver.call(driver.with_session(|session| session.inner().subscription(topic.name(), true))).await?;
+        }
+        Ok(Channel { driver, requests: Queue::default() })
+    }
+
+    /// Sends requests and passes events on, until the connection is lost or a request cannot be sent.
+    async fn serve(&self, machine: &Machine) {
+        let send = async { while self.driver.send(self.requests.next().await).await.is_ok() {} };
+        let receive = async {
+            while let Ok(input) = self.driver.next_event().await {
+                machine.handle_input(input);
+            }
+        };
+        tokio::select! {
+            () = send => {}
+            () = receive => {}
+        }
     }
 }

@@ -2,6 +2,7 @@
 
 use core_controller::{Action, Controller, Now};
 use core_types::Level;
+use pacemaker_controld::Input;
 use std::{cell::RefCell, rc::Rc};
 use sys_pacemaker_daemon::{Clock, Logger};
 use tokio::sync::Notify;
@@ -44,6 +45,11 @@ impl Machine {
             }
         }
         self.changed.notify_one();
+    }
+
+    /// Passes an event of a session to the state machine.
+    pub(crate) fn handle_input(&self, input: Input) {
+        self.handle(|controller, now| input.pass_to(controller, now));
     }
 
     /// Removes and returns the actions that were not carried out yet, oldest first. Log lines are not among them.

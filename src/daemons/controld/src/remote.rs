@@ -9,12 +9,12 @@ use core_controller::{ConnectFailure, Greeting, RemoteAction};
 use core_types::{Change, Level};
 use core_xml::Document;
 use pacemaker_client::{
-    CallId,
-    executor::{self, Command, Incoming, REMOTE_USER, Settings, Timeouts},
+    executor::{Command, REMOTE_USER},
     tokio::{Driver, RemoteLink},
 };
+use pacemaker_controld::{Input, RemoteSession};
 use std::{cell::RefCell, collections::BTreeMap, rc::Rc, time::Duration};
-use sys_pacemaker_daemon::warn_of_expiry;
+use sys_pacemaker_daemon::{nearest_release, warn_of_expiry};
 use sys_tls::{Certificates, Identity, Session, is_refusal, min_prime_bits, priorities};
 use tokio::{
     net::{TcpStream, lookup_host},
@@ -134,14 +134,15 @@ async fn serve(
     outgoing: Rc<Queue<Outgoing>>,
 ) {
     let Endpoint { host, port, .. } = &endpoint;
-    let result = timeout(limit, connect(&endpoint)).await.unwrap_or_else(|_| Err(temporary_failure("no answer")));
+    let result =
+        timeout(limit, connect(&node, &endpoint)).await.unwrap_or_else(|_| Err(temporary_failure("no answer")));
     let (channel, greeting) = match result {
         Ok(connected) => connected,
         Err(failure) => {
             remotes.forget(&node);
             let text = format!("Could not connect to Pacemaker Remote at {host}:{port}: {}", failure.reason);
             machine.log(Level::Info, "lrmd_tcp_connect_cb", &text);
-            return machine.handle(|controller, now| controller.handle_remote_connected(&node, Err(failure), now));
+            return machine.handle_input(Input::RemoteConnected(node, Err(failure)));
         }
     };
     if let Some(link) = channel.driver.link() {
@@ -149,17 +150,13 @@ async fn serve(
     }
     let text = format!("TLS connection to Pacemaker Remote server {host}:{port} succeeded");
     machine.log(Level::Info, "lrmd_tcp_connect_cb", &text);
-    machine.handle(|controller, now| controller.handle_remote_greeting(&node, greeting, now));
-    machine.handle(|controller, now| controller.handle_remote_connected(&node, Ok(()), now));
-    let reason = channel.serve(&machine, &node, &outgoing).await;
+    machine.handle_input(Input::RemoteConnected(node.clone(), Ok(greeting)));
+    let reason = channel.serve(&machine, &outgoing).await;
     remotes.forget(&node);
     machine.log(Level::Info, "lrmd_tls_dispatch", &format!("Lost {node} executor connection: {reason}"));
-    // requests without a reply
-    let waiting: Vec<u32> = channel.unanswered.take().into_values().collect();
-    for number in waiting {
-        machine.handle(|controller, now| controller.handle_executor_reply(number, None, now));
+    for input in channel.driver.with_session(RemoteSession::close) {
+        machine.handle_input(input);
     }
-    machine.handle(|controller, now| controller.handle_remote_lost(&node, now));
 }
 
 /// Tells the controller whether a node accepts a TCP connection within `limit`.
@@ -174,7 +171,7 @@ fn temporary_failure(reason: impl ToString) -> ConnectFailure {
 }
 
 /// Connects, proves with certificates or the common key that both ends belong to the cluster, and registers.
-async fn connect(endpoint: &Endpoint) -> Result<(Channel, Greeting), ConnectFailure> {
+async fn connect(node: &str, endpoint: &Endpoint) -> Result<(Channel, Greeting), ConnectFailure> {
     let Endpoint { host, port, .. } = endpoint;
     let stream = endpoint.open().await?;
     let refused = |reason: String| ConnectFailure { reason, is_final: true };
@@ -198,37 +195,26 @@ async fn connect(endpoint: &Endpoint) -> Result<(Channel, Greeting), ConnectFail
         false => temporary_failure(error),
     })?;
 
-    // The session sets no deadline. The controller has its own for connecting and for each monitor, and a slow node that meets
-    // those must not be fenced.
-    let settings = Settings {
-        timeouts: Timeouts::Fixed(Duration::MAX),
-        is_verbatim: false,
-        is_proxy: true,
-        ..Settings::new(&Settings::remote_name(host, (*port).into()))
-    };
-    let channel =
-        Channel { driver: Driver::remote(link, executor::Session::remote(settings)), unanswered: RefCell::default() };
+    let session = RemoteSession::new(node, host, *port, nearest_release());
+    let channel = Channel { driver: Driver::remote(link, session) };
 
-    match channel.driver.register().await {
-        Ok(executor::Greeting { uptime, start_state, .. }) => Ok((channel, Greeting { uptime, start_state })),
-        Err(executor::Error::Connection(error)) => Err(temporary_failure(channel.describe(&error))),
-        Err(_) => Err(temporary_failure("the executor refused the registration")),
-    }
+    let reply = channel.driver.call(channel.driver.with_session(RemoteSession::register)).await;
+    let reply = reply.map_err(|error| temporary_failure(channel.describe(&error)))?;
+    let greeting = channel.driver.with_session(|session| session.read_welcome(&reply))?;
+    Ok((channel, greeting))
 }
 
 /// A connection to a node's executor.
 struct Channel {
-    driver: Driver<executor::Session>,
-    /// The controller's numbers for the requests without a reply.
-    unanswered: RefCell<BTreeMap<CallId, u32>>,
+    driver: Driver<RemoteSession>,
 }
 
 impl Channel {
     /// Sends requests and handles messages until the connection is lost. Returns the reason.
-    async fn serve(&self, machine: &Machine, node: &str, outgoing: &Queue<Outgoing>) -> String {
+    async fn serve(&self, machine: &Machine, outgoing: &Queue<Outgoing>) -> String {
         let error = tokio::select! {
             error = self.send_all(machine, outgoing) => error,
-            error = self.receive_all(machine, node) => error,
+            error = self.receive_all(machine) => error,
         };
         self.describe(&error)
     }
@@ -238,11 +224,10 @@ impl Channel {
         loop {
             let request = match outgoing.next().await {
                 Outgoing::Command(number, command) => {
-                    let Ok(request) = self.driver.with_session(|session| session.post(&command)) else {
-                        machine.handle(|controller, now| controller.handle_executor_reply(number, None, now));
+                    let Some(request) = self.driver.with_session(|session| session.post(number, &command)) else {
+                        machine.handle_input(Input::ExecutorReply(number, None));
                         continue;
                     };
-                    self.unanswered.borrow_mut().insert(request.call, number);
                     request
                 }
                 Outgoing::Message(message) => self.driver.with_session(|session| session.relay(message)),
@@ -255,20 +240,10 @@ impl Channel {
     }
 
     /// Passes notifications and replies to the controller in the order of their arrival, until the connection is lost.
-    async fn receive_all(&self, machine: &Machine, node: &str) -> pacemaker_client::Error {
+    async fn receive_all(&self, machine: &Machine) -> pacemaker_client::Error {
         loop {
             match self.driver.next_event().await {
-                Ok(Incoming::Event(event)) => {
-                    let notice = event.notice().message();
-                    machine.handle(|controller, now| controller.handle_executor_event(Some(node), notice, now));
-                }
-                Ok(Incoming::Reply(call, reply)) => {
-                    // the acknowledgement of a relayed message has no number
-                    let Some(number) = self.unanswered.borrow_mut().remove(&call) else { continue };
-                    machine.handle(|controller, now| controller.handle_executor_reply(number, Some(&reply), now));
-                }
-                // unanswered requests are reported together with the loss
-                Ok(Incoming::Unanswered(_) | Incoming::Outdated { .. } | Incoming::Unknown(_)) => {}
+                Ok(input) => machine.handle_input(input),
                 Err(error) => return error,
             }
         }

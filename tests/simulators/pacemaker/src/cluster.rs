@@ -18,7 +18,11 @@ use core_peers::Host;
 use core_types::LogLine;
 use core_xml::{Document, Limits};
 use scenario::{Configuration, Flaw, Judge, Rule, Site, Step};
-use std::{collections::BTreeMap, rc::Rc, time::Duration};
+use std::{
+    collections::BTreeMap,
+    rc::Rc,
+    time::{Duration, Instant},
+};
 use virtual_hosts::random::Random;
 
 /// Seconds since 1970 at the start of a run.
@@ -28,6 +32,8 @@ const EPOCH: u64 = 1_800_000_000;
 #[derive(Clone)]
 pub(crate) struct Cluster {
     pub(crate) queue: Events,
+    /// The start of the run on the sessions' clock. Only the distance to it counts.
+    pub(crate) origin: Instant,
     pub(crate) random: Random,
     /// If set, the durations of healthy actions, fencings and reboots do not depend on earlier events.
     pub(crate) duration_seed: Option<u64>,
@@ -87,6 +93,7 @@ impl Cluster {
         let members = nodes.iter().filter(|node| !node.is_remote()).count();
         Cluster {
             queue: Events::default(),
+            origin: Instant::now(),
             random: Random::new(seed),
             duration_seed: None,
             corosync,
@@ -175,6 +182,11 @@ impl Cluster {
     /// Returns a node's clocks.
     pub(crate) fn now(&self, node: usize) -> Now {
         Now::new(self.queue.now, self.time_of_day(node))
+    }
+
+    /// Returns the virtual time for a session.
+    pub(crate) fn instant(&self) -> Instant {
+        self.origin + self.queue.now
     }
 
     /// Returns the clocks of a node's daemon that began at `started`. Its CPU time is a thousandth of its uptime.

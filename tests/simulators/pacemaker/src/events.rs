@@ -8,6 +8,7 @@ use core_fencer::RunId;
 use core_ipc::{ClientId, Flags};
 use core_messages::fencer::Call;
 use core_xml::Document;
+use pacemaker_client::session::Request;
 use scenario::{Action, Misbehaviour, Resource, Step};
 use std::{rc::Rc, time::Duration};
 
@@ -52,10 +53,12 @@ pub(crate) enum Input {
     Tick(Duration),
     /// Something from corosync.
     Corosync(Delivery),
-    /// A client's request, with the id and flags of its message.
-    Request(ClientId, i32, Flags, Rc<Document>),
-    /// A message of a daemon whose client this one is. The flag says that it answers a request that waits.
-    Message(Part, bool, Rc<Document>),
+    /// A client's request.
+    Request(ClientRequest),
+    /// A daemon's reply to the call on this connection.
+    Reply(Part, ClientId, Rc<Document>),
+    /// An event of a daemon whose client this one is, or a request of a tool that has no session.
+    Message(Part, Rc<Document>),
     /// Messages for the attribute daemon are waiting.
     Outbox,
     /// An attempt to reach another daemon is due.
@@ -88,9 +91,9 @@ pub(crate) enum Input {
     Exited(Part, core_pacemaker_daemon::launcher::ProcessExit),
     /// The launcher's check of this life of a daemon has had its time.
     Unanswered(Part, u64),
-    /// A controller connects to a remote node's executor.
-    Connect(ClientId),
-    /// A controller closes that connection.
+    /// A controller connects to a remote node's executor, and registers.
+    Connect(ClientRequest),
+    /// A controller closes its connection to an executor.
     Disconnect(ClientId),
     /// Something on a controller's connection to the remote node with this index.
     Remote(usize, ClientId, Segment),
@@ -98,13 +101,33 @@ pub(crate) enum Input {
     Port(usize, bool),
 }
 
+/// A session's request on its way.
+#[derive(Clone, Debug)]
+pub(crate) struct ClientRequest {
+    pub(crate) client: ClientId,
+    /// The id and the flags of its message.
+    pub(crate) id: i32,
+    pub(crate) flags: Flags,
+    pub(crate) message: Rc<Document>,
+}
+
+impl ClientRequest {
+    /// Wraps a request whose result, if it has one, is an event.
+    pub(crate) fn post(client: ClientId, request: Request) -> ClientRequest {
+        ClientRequest { client, id: request.call.0, flags: Flags::empty(), message: Rc::new(request.message) }
+    }
+
+    /// Wraps a request whose client waits for the reply.
+    pub(crate) fn call(client: ClientId, request: Request) -> ClientRequest {
+        ClientRequest { flags: Flags::CLIENT_RESPONSE, ..ClientRequest::post(client, request) }
+    }
+}
+
 /// What a controller receives on its connection to the remote node.
 #[derive(Clone, Debug)]
 pub(crate) enum Segment {
-    /// The reply to the request with this id.
-    Reply(i32, Rc<Document>),
-    /// A notification.
-    Event(Rc<Document>),
+    /// A reply or a notification.
+    Message(Rc<Document>),
     /// The connection is closed or refused.
     Closed,
     /// The time to connect is up.

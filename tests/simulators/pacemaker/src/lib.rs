@@ -1,5 +1,5 @@
-//! Simulates pacemaker on all nodes of a cluster in one thread: the state machines of its daemons, with a virtual clock and
-//! simulated resources, fence devices and networks. One seed determines everything.
+//! Simulates pacemaker on all nodes of a cluster in one thread: the state machines of its daemons and their sessions with each other,
+//! with a virtual clock and simulated resources, fence devices and networks. One seed determines everything.
 //!
 //! A cluster follows the steps of a scenario, to which a storm adds random faults ([`Kind`]). [`moments`] tries each disturbance at
 //! each point of a story, and [`fencing`] simulates only fencers. [`scenario::Judge`] checks what it would also see of a real

@@ -2,10 +2,11 @@
 
 use crate::{
     clients::Expectation,
-    daemons::{Attributes, Cib, Controller, Executor, Fencer},
+    daemons::{Attributes, Connection, Controller, Executor, Fencer},
     events::Input,
     part::Part,
 };
+use core_cib_manager::Manager;
 use core_ipc::ClientId;
 use core_pacemaker_daemon::launcher::Launcher;
 use core_types::Release;
@@ -52,7 +53,7 @@ pub(crate) struct Node {
     /// For how long a remote node is away once its executor has ended, if it is to reboot.
     pub(crate) reboot_time: Option<Duration>,
     pub(crate) launcher: Option<Launcher>,
-    pub(crate) cib: Option<Cib>,
+    pub(crate) cib: Option<Manager>,
     pub(crate) fencer: Option<Fencer>,
     pub(crate) executor: Option<Executor>,
     pub(crate) attributes: Option<Attributes>,
@@ -67,8 +68,9 @@ pub(crate) struct Node {
     pub(crate) early_inputs: Option<Vec<Input>>,
     /// Messages of the controller for the attribute daemon.
     pub(crate) outbox: VecDeque<Rc<Document>>,
-    /// Whether the fencer has carried out the requests of tools, by call id.
-    pub(crate) fence_results: BTreeMap<i32, bool>,
+    pub(crate) connections: BTreeMap<ClientId, Connection>,
+    /// The fencer's replies that tools have not read yet.
+    pub(crate) fence_results: BTreeMap<ClientId, Rc<Document>>,
     /// A counter for each daemon that rises whenever it ends. Inputs for an earlier life are dropped.
     lives: [u64; Part::COUNT],
     /// The attribute daemon's backup of the node's values.
@@ -119,6 +121,7 @@ impl Node {
             frozen: BTreeMap::new(),
             early_inputs: None,
             outbox: VecDeque::new(),
+            connections: BTreeMap::new(),
             fence_results: BTreeMap::new(),
             lives: [0; Part::COUNT],
             backup: String::new(),
@@ -165,16 +168,16 @@ impl Node {
 
     /// Returns the CIB, if the CIB manager would answer a query.
     pub(crate) fn current_cib(&self) -> Option<&Document> {
-        self.cib.as_ref().filter(|_| self.is_serving(Part::Cib)).map(|cib| cib.manager.cib().document())
+        self.cib.as_ref().filter(|_| self.is_serving(Part::Cib)).map(|cib| cib.cib().document())
     }
 
-    /// Removes a daemon's state and timer and increments its life, without notifying other daemons. A CIB manager's CIB
-    /// is saved to the node's disk.
+    /// Removes a daemon's state, clients and timer and increments its life, without notifying other daemons. A CIB
+    /// manager's CIB is saved to the node's disk.
     pub(crate) fn end(&mut self, part: Part) {
         match part {
             Part::Cib => {
                 if let Some(cib) = self.cib.take() {
-                    self.disk = cib.manager.cib().document().clone();
+                    self.disk = cib.cib().document().clone();
                 }
             }
             Part::Fencer => self.fencer = None,
@@ -190,6 +193,7 @@ impl Node {
             Part::Launcher => self.launcher = None,
             Part::Tools => self.fence_results.clear(),
         }
+        self.connections.retain(|_, connection| connection.daemon != part);
         self.spawned.remove(&part);
         self.frozen.remove(&part);
         self.lives[part as usize] += 1;

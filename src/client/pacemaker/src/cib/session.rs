@@ -42,7 +42,7 @@ pub enum Channel {
 /// # Ok(())
 /// # }
 /// ```
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Session {
     channel: Channel,
     /// The id that the manager has given this client. Empty before its welcome.
@@ -157,6 +157,12 @@ impl Session {
     #[must_use]
     pub fn is_idle(&self) -> bool {
         self.calls.is_empty()
+    }
+
+    /// Returns the number of posted requests that have not ended.
+    #[must_use]
+    pub fn open_calls(&self) -> usize {
+        self.calls.len()
     }
 
     fn unnumbered(&self, message: Document) -> Request {

@@ -102,7 +102,7 @@ pub struct Fencing {
 /// assert_eq!(session.tick(deadline), Some(Event::Finished { call, result: Err(Error::TimedOut) }));
 /// # Ok::<(), Error>(())
 /// ```
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Session {
     /// The id that the fencer has given this client. `None` without a working connection.
     token: Option<String>,
@@ -199,8 +199,8 @@ impl Session {
         Ok(Fencing { subscription: Some(self.subscription(Topic::Fence.name(), true)), request })
     }
 
-    /// Returns the request for a call that the user has numbered: the controller and the callers of libstonithd keep their own
-    /// counters. The call's options say whether it is synchronous. The session does not await its result.
+    /// Returns the request for a call that the user has numbered: the callers of libstonithd keep their own counter. The
+    /// call's options say whether it is synchronous. The session does not await its result.
     ///
     /// # Errors
     /// The session is not registered.

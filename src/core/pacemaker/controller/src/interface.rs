@@ -136,8 +136,9 @@ pub enum Action {
     Remote(String, RemoteAction),
     /// Read an agent's meta-data. [`crate::Controller::handle_metadata`] follows.
     ReadMetadata(Agent),
-    /// Send a request with this call id to the fencer, or drop it if the connection is lost. The ids begin above 100.
-    Fencer(i32, fencer::Call),
+    /// Send a request to the fencer. If it has a purpose, [`crate::Controller::handle_fencer_result`] follows once, unless a later
+    /// request with the same purpose replaces it.
+    Fencer(Option<FencerPurpose>, fencer::Call),
     /// Look for sbd, which may have started after this daemon. Call [`crate::Controller::handle_sbd_found`] if it runs.
     FindSbd,
     /// Send this CIB to the scheduler. [`crate::Controller::handle_graph`] with this reference follows.
@@ -156,6 +157,24 @@ pub enum Action {
     Exit(u8),
     /// Write a line to the log.
     Log(LogLine),
+}
+
+/// Why the fencer is called.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FencerPurpose {
+    /// To fence a node for the request with this number.
+    Fence(u32),
+    /// To learn which nodes fence themselves.
+    Watchdog,
+}
+
+/// Why a request to the fencer has ended without a result. The fencer may still carry it out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NoResult {
+    /// The fencer has not answered in time.
+    TimedOut,
+    /// The connection has ended.
+    Disconnected,
 }
 
 /// Something that the daemon must do for a remote node.

@@ -60,7 +60,9 @@ mod transition;
 
 pub use controller::Controller;
 pub use core_types::Now;
-pub use interface::{Action, Alert, ConnectFailure, Greeting, RemoteAction, SessionRequest, Settings};
+pub use interface::{
+    Action, Alert, ConnectFailure, FencerPurpose, Greeting, NoResult, RemoteAction, SessionRequest, Settings,
+};
 pub use load::Load;
 pub use operation::Agent;
 pub use options::replaced_timeouts;

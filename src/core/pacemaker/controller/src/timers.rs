@@ -62,8 +62,8 @@ pub(crate) enum Timer {
 /// What the controller waits for in its work with the fencer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum FencingTimer {
-    /// The result of the request with this number.
-    Result(u32),
+    /// A connection for the request with this number.
+    Connection(u32),
     /// The exchange of the fencers' histories.
     History,
     /// The next query for the nodes that fence themselves.

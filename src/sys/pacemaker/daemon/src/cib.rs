@@ -29,7 +29,7 @@ impl Cib {
     /// # Errors
     /// A negative code as in the CIB manager's replies ([`CibError::rc`]).
     pub async fn call(&self, command: Command) -> Result<Option<Document>, i32> {
-        result_of(&self.0.call(command).await.map_err(code_of)?)
+        cib_result(&self.0.call(command).await.map_err(code_of)?)
     }
 
     /// Returns the local manager's whole CIB.
@@ -48,7 +48,7 @@ impl Cib {
     pub async fn write_failure(&self) -> Result<Option<String>, i32> {
         let root_only = Command::new(Operation::Query, CallOptions::SCOPE_LOCAL | CallOptions::NO_CHILDREN);
         let reply = self.0.call(root_only).await.map_err(code_of)?;
-        result_of(&reply)?;
+        cib_result(&reply)?;
         Ok(reply.message().attribute(reply.message().root(), UNSAVED).map(str::to_owned))
     }
 
@@ -70,8 +70,11 @@ impl Cib {
     }
 }
 
-/// Returns the output of a successful request, or else its code.
-fn result_of(reply: &Reply) -> Result<Option<Document>, i32> {
+/// Returns the output of a successful request.
+///
+/// # Errors
+/// The reply's negative code.
+pub fn cib_result(reply: &Reply) -> Result<Option<Document>, i32> {
     match reply.rc() {
         0 => Ok(reply.output()),
         rc => Err(rc),
@@ -98,6 +101,18 @@ pub enum CibEvent {
     Notification(Document),
 }
 
+impl CibEvent {
+    /// Converts an event of the session. A request that has ended with the connection gets no answer, because the caller gives up
+    /// all of them then.
+    #[must_use]
+    pub fn of(event: Event) -> Option<CibEvent> {
+        match event {
+            Event::Answer(number, reply) => Some(CibEvent::Answer(number, cib_result(&reply.ok()?))),
+            event => event.into_notification().map(CibEvent::Notification),
+        }
+    }
+}
+
 /// A connection whose requests are sent one after the other without waiting for answers.
 pub struct CibQueue {
     client: AsyncClient,
@@ -106,11 +121,14 @@ pub struct CibQueue {
 }
 
 impl CibQueue {
+    /// The notifications that it subscribes to.
+    pub const NOTIFICATIONS: [Notification; 2] = [Notification::Diff, Notification::Replace];
+
     /// Connects as a client with this name, and subscribes to changes. `buffer` is the size of the IPC buffer in bytes.
     /// Returns `None` if either fails.
     pub async fn connect(name: &str, buffer: usize) -> Option<CibQueue> {
         let client = AsyncClient::connect_with(socket::ASYNCHRONOUS, buffer, name).await.ok()?;
-        for notification in [Notification::Diff, Notification::Replace] {
+        for notification in CibQueue::NOTIFICATIONS {
             client.subscribe(notification).await.ok()?;
         }
         Some(CibQueue { client, requests: RefCell::default(), wake: Notify::new() })
@@ -156,16 +174,9 @@ impl CibQueue {
     }
 
     async fn receive_events(&self, handle: &impl Fn(CibEvent)) {
-        loop {
-            match self.client.next_event().await {
-                Ok(Event::Answer(number, Ok(reply))) => handle(CibEvent::Answer(number, result_of(&reply))),
-                // The caller gives up all requests with the connection, so it needs no answer for each.
-                Ok(Event::Answer(_, Err(_))) | Err(_) => return,
-                Ok(event) => {
-                    if let Some(notification) = event.into_notification() {
-                        handle(CibEvent::Notification(notification));
-                    }
-                }
+        while let Ok(event) = self.client.next_event().await {
+            if let Some(event) = CibEvent::of(event) {
+                handle(event);
             }
         }
     }

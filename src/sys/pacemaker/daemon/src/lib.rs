@@ -26,7 +26,7 @@ mod run;
 
 pub use alerts::Alerts;
 pub use certificate::warn_of_expiry;
-pub use cib::{Cib, CibEvent, CibQueue};
+pub use cib::{Cib, CibEvent, CibQueue, cib_result};
 pub use clients::{Connections, Delivery, Peer};
 pub use clock::{Clock, time_of_day};
 pub use cluster::{Cluster, ClusterEvent, cluster_name, configured_nodes, node_name};

@@ -1,7 +1,13 @@
 //! Pacemaker's command-line tools: the requests that each sends to the daemons of its node.
 
 use super::calm::id_in_histories;
-use crate::{Cluster, events::Input, part::Part};
+use crate::{
+    Cluster,
+    daemons::Connection,
+    events::{ClientRequest, Input},
+    part::Part,
+};
+use core_ipc::ClientId;
 use core_messages::{
     attributes::{self, Failures, Task},
     cib::{self, CallOptions, Operation},
@@ -10,6 +16,7 @@ use core_messages::{
 };
 use core_status::{NodeIndex, Status};
 use core_xml::{Document, Limits};
+use pacemaker_client::{CallId, fencer::Reply, session::Request};
 use scenario::{Command, Host, Resource, Role, Section};
 use std::{collections::BTreeSet, rc::Rc, time::Duration};
 
@@ -22,8 +29,8 @@ enum Awaited {
     Stop(Resource),
     /// The CIB manager's replies. Until then, a later command on another node could overtake this one.
     Cib,
-    /// The fencer's reply to the call with this id. Has the target of a reboot.
-    Fencer(i32, Option<Host>),
+    /// The fencer's reply to a call on a connection. Has the target of a reboot.
+    Fencer(ClientId, CallId, Option<Host>),
 }
 
 /// A command that has not ended.
@@ -40,7 +47,6 @@ struct Running {
 pub(super) struct Tools {
     running: Vec<Running>,
     saved: Option<Document>,
-    last_call: i32,
 }
 
 /// Returns the document with a text.
@@ -59,9 +65,8 @@ fn change_cib(cluster: &mut Cluster, node: usize, operation: Operation, section:
     };
     let (operation, section) = (operation.name().to_owned(), section.map(str::to_owned));
     let command = cib::Command { operation, section, data, options, ..cib::Command::default() };
-    let client = cluster.connect_to_cib(node, Part::Tools, &[]);
-    cluster.call_cib(node, Part::Tools, client, 2, &command);
-    cluster.nodes[node].cib.iter_mut().for_each(|cib| cib.open_calls += 1);
+    let request = cluster.connect_to_cib(node, Part::Tools).call_cib(command, ());
+    cluster.send_request(node, request);
 }
 
 /// Merges elements into a section of the CIB.
@@ -153,7 +158,7 @@ fn controller_request(task: &str, to: Option<&str>) -> Document {
 
 /// Sends a tool's request to a node's controller.
 fn call_controller(cluster: &mut Cluster, node: usize, message: Document) {
-    let input = Input::Message(Part::Tools, false, Rc::new(message));
+    let input = Input::Message(Part::Tools, Rc::new(message));
     cluster.queue_input(Some(Part::Tools), node, Part::Controller, Duration::ZERO, input);
 }
 
@@ -227,9 +232,8 @@ pub(super) fn remove_node(cluster: &mut Cluster, node: usize, removed: usize) {
     let mut request = controller_request(task::FORGET_NODE, None);
     request.set_attribute(request.root(), "uname", &name);
     call_controller(cluster, node, request.clone());
-    if let Some(client) = cluster.connect_to_fencer(node, Part::Tools) {
-        let input = Input::Request(client, 2, core_ipc::Flags::empty(), Rc::new(request));
-        cluster.queue_input(Some(Part::Tools), node, Part::Fencer, Duration::ZERO, input);
+    if let Some(client) = cluster.connect_to_fencer::<()>(node, Part::Tools) {
+        cluster.send_request(node, ClientRequest::post(client.id, Request::new(CallId::NONE, request, TIMEOUT)));
     }
     cluster.send_attribute_request(node, &attributes::command(Task::RemovePeer, Some(&name)));
     delete(cluster, node, &format!("//nodes/node[@uname='{name}']"));
@@ -318,14 +322,14 @@ impl Tools {
 
     /// Asks a node's fencer to reboot a host, or confirms that the host is off.
     fn fence(&mut self, cluster: &mut Cluster, node: usize, host: Host, is_confirmed: bool) {
-        let Some(client) = cluster.connect_to_fencer(node, Part::Tools) else { return };
-        let (action, option) = if is_confirmed { ("off", Options::CONFIRMED) } else { ("reboot", Options::ALLOW_SELF) };
+        let Some(mut client) = cluster.connect_to_fencer::<()>(node, Part::Tools) else { return };
+        let (action, options) =
+            if is_confirmed { ("off", Options::CONFIRMED) } else { ("reboot", Options::ALLOW_SELF) };
         let request =
             fencer::Request::Fence { target: host.name().into(), action: action.to_owned(), tolerance: 0, delay: 0 };
-        self.last_call += 1;
-        let call = Call { request, options: Options::SYNCHRONOUS | option, timeout: 120 };
-        cluster.call_fencer(node, Part::Tools, client, self.last_call, &call);
-        self.wait_for(cluster, node, Awaited::Fencer(self.last_call, (!is_confirmed).then_some(host)));
+        let request = client.session.call(Call { request, options, timeout: 120 }).expect("a registered session");
+        self.wait_for(cluster, node, Awaited::Fencer(client.id, request.call, (!is_confirmed).then_some(host)));
+        cluster.send_request(node, ClientRequest::call(client.id, request));
     }
 
     /// Records a command that goes on.
@@ -342,6 +346,7 @@ impl Tools {
     pub(super) fn continue_commands(&mut self, cluster: &mut Cluster) {
         self.running.retain(|&Running { node, boots, deadline, ref awaited }| {
             let is_late = cluster.queue.now >= deadline;
+            let is_call = |own: &Connection| own.client == Part::Tools && own.daemon == Part::Cib && own.is_waiting;
             match *awaited {
                 _ if cluster.nodes[node].boots != boots => false,
                 Awaited::Stop(resource) if is_late || !is_active(cluster, node, resource) => {
@@ -349,13 +354,14 @@ impl Tools {
                     false
                 }
                 Awaited::Stop(_) => true,
-                Awaited::Cib => !is_late && cluster.nodes[node].cib.as_ref().is_some_and(|cib| cib.open_calls > 0),
-                Awaited::Fencer(call, target) => {
-                    let result = cluster.nodes[node].fence_results.remove(&call);
-                    if let (Some(true), Some(target)) = (result, target) {
+                Awaited::Cib => !is_late && cluster.nodes[node].connections.values().any(is_call),
+                Awaited::Fencer(client, call, target) => {
+                    let Some(reply) = cluster.nodes[node].fence_results.remove(&client) else { return !is_late };
+                    let reply = Reply::read(call, Rc::unwrap_or_clone(reply)).expect("the reply to the call");
+                    if let Some(target) = target.filter(|_| reply.result.is_success()) {
                         cluster.observer.accept(cluster.judge.check_fence_success(target));
                     }
-                    result.is_none() && !is_late
+                    false
                 }
             }
         });

@@ -31,6 +31,12 @@ pub(crate) struct Message {
     pub(crate) length: Option<usize>,
 }
 
+impl Message {
+    pub(crate) fn is_for(&self, node: &str) -> bool {
+        self.to.as_ref().is_none_or(|to| to == node)
+    }
+}
+
 /// What a daemon learns from corosync.
 #[derive(Clone, Debug)]
 pub(crate) enum Delivery {

@@ -1,15 +1,14 @@
 //! The attribute daemon.
 
-use super::parse_cib_reply;
+use super::connections::Client;
 use crate::{Cluster, corosync::Delivery, events::Input, mutation::Mutation, part::Part};
 use core_attributes::{
     Action, Attributes as Machine, Backup, Recovered, delete_own_values, status_queries, values_in_backup,
 };
-use core_ipc::ClientId;
-use core_messages::cib::{CallOptions, CibError, Command, Kind, Notification};
 use core_types::Now;
 use core_xml::Document;
-use std::{collections::BTreeMap, rc::Rc, time::Duration};
+use pacemaker_client::cib::{CibError, Command, Event, Session};
+use std::{rc::Rc, time::Duration};
 
 /// Why the CIB manager was called.
 #[derive(Clone)]
@@ -20,8 +19,10 @@ enum Purpose {
     Write,
     /// To delete something.
     Delete,
-    /// To read a part of the status.
-    Status(usize),
+    /// To read the values in the status.
+    Values,
+    /// To read its nodes, after these values.
+    Nodes(Option<Rc<Document>>),
 }
 
 /// The attribute daemon with its connection to the CIB manager.
@@ -32,15 +33,8 @@ pub(crate) struct Attributes {
     /// What arrived before.
     backlog: Vec<Input>,
     started: Duration,
-    cib: Option<ClientId>,
-    last_call: i32,
-    calls: BTreeMap<i32, Purpose>,
-    /// Results of the queries for the status, while they run.
-    status: Option<[Option<Option<Document>>; 2]>,
-    /// Whether the queries for the status wait for the CIB manager's return.
-    must_read: bool,
-    /// Whether values could not be written because the CIB manager is away.
-    has_lost_write: bool,
+    /// Its latest connection, which may have ended.
+    cib: Client<Session, Purpose>,
     /// Whether requests of the controller have arrived and are not handled yet.
     is_outbox_due: bool,
 }
@@ -49,22 +43,13 @@ impl Cluster {
     /// Starts the attribute daemon and connects it to the CIB manager. Unless it is respawned, it clears its backup and
     /// first deletes the node's values from the CIB.
     pub(super) fn start_attributes(&mut self, node: usize, is_respawned: bool) {
-        let cib = self.connect_to_cib(node, Part::Attributes, &[Notification::Diff, Notification::Replace]);
-        self.nodes[node].attributes = Some(Attributes {
-            machine: None,
-            backlog: Vec::new(),
-            started: self.queue.now,
-            cib: Some(cib),
-            last_call: 1,
-            calls: BTreeMap::new(),
-            status: None,
-            must_read: false,
-            has_lost_write: false,
-            is_outbox_due: false,
-        });
+        let cib = self.connect_to_cib(node, Part::Attributes);
+        let started = self.queue.now;
+        self.nodes[node].attributes =
+            Some(Attributes { machine: None, backlog: Vec::new(), started, cib, is_outbox_due: false });
         if !is_respawned {
             self.nodes[node].backup.clear();
-            self.send_attributes_cib_request(node, Purpose::Wipe, delete_own_values(&self.host(node)));
+            self.wipe_attributes(node);
         }
     }
 
@@ -73,80 +58,37 @@ impl Cluster {
         self.start_attributes_machine(node, Some(Recovered::Backup(values_in_backup(&self.nodes[node].backup))));
     }
 
-    /// Sends a synchronous request of the attribute daemon to the CIB manager. Without a connection, a write is
-    /// reported as failed 10 ms later, and other requests are dropped.
-    fn send_attributes_cib_request(&mut self, node: usize, purpose: Purpose, mut command: Command) {
+    fn call_cib_for_attributes(&mut self, node: usize, purpose: Purpose, command: Command) {
         let Some(own) = &mut self.nodes[node].attributes else { return };
-        let Some(client) = own.cib else {
-            if matches!(purpose, Purpose::Write) {
-                own.has_lost_write = true;
-                self.queue_input(None, node, Part::Attributes, Duration::from_millis(10), Input::Retry);
-            }
-            return;
-        };
-        own.last_call += 1;
-        let call = own.last_call;
-        own.calls.insert(call, purpose);
-        command.options |= CallOptions::SYNC_CALL;
-        self.call_cib(node, Part::Attributes, client, call, &command);
+        let request = own.cib.call_cib(command, purpose);
+        self.send_request(node, request);
     }
 
-    /// Handles the end of the CIB manager in the attribute daemon: abandons open requests and schedules a reconnect. If
-    /// the initial deletion of values was still open, the daemon starts without it.
-    fn handle_cib_manager_loss(&mut self, node: usize) {
-        let Some(own) = &mut self.nodes[node].attributes else { return };
-        own.cib = None;
-        own.must_read |= own.status.take().is_some();
-        let mut has_not_wiped = false;
-        for purpose in std::mem::take(&mut own.calls).into_values() {
-            match purpose {
-                Purpose::Write => own.has_lost_write = true,
-                Purpose::Wipe => has_not_wiped = true,
-                _ => {}
-            }
-        }
-        self.queue_input(None, node, Part::Attributes, Duration::from_millis(10), Input::Retry);
-        if has_not_wiped {
-            self.start_attributes_machine(node, None);
-        }
+    fn wipe_attributes(&mut self, node: usize) {
+        self.call_cib_for_attributes(node, Purpose::Wipe, delete_own_values(&self.host(node)));
     }
 
-    /// Reports the attribute daemon's lost writes as failed, then reconnects it to the CIB manager and reads the
-    /// status. Schedules another attempt if the CIB manager does not run yet.
-    fn reconnect_attributes_to_cib(&mut self, node: usize) {
-        let Some(own) = &mut self.nodes[node].attributes else { return };
-        if std::mem::take(&mut own.has_lost_write) {
-            self.drive_attributes(node, |machine, now| {
-                machine.handle_write_result(Err(CibError::NotConnected.rc()), now);
-            });
-        }
-        let own = &self.nodes[node];
-        if own.attributes.as_ref().is_none_or(|own| own.cib.is_some()) {
-            return;
-        }
-        if !own.is_serving(Part::Cib) {
-            let delay = self.random_delay((20, 80));
-            return self.queue_input(None, node, Part::Attributes, delay, Input::Retry);
-        }
-        let cib = self.connect_to_cib(node, Part::Attributes, &[Notification::Diff, Notification::Replace]);
-        let Some(own) = &mut self.nodes[node].attributes else { return };
-        own.cib = Some(cib);
-        if own.must_read {
-            self.query_status_for_attributes(node);
-        }
-        self.drive_attributes(node, |machine, _| machine.handle_cib_connection());
-    }
-
-    /// Queries the CIB for nodes and values for the attribute daemon. If there is no connection, it is done later.
     fn query_status_for_attributes(&mut self, node: usize) {
+        let [values, _] = status_queries();
+        self.call_cib_for_attributes(node, Purpose::Values, values);
+    }
+
+    /// Fails the calls on a connection that has ended, and connects again. Schedules another attempt if the CIB manager does not
+    /// serve yet.
+    fn reconnect_attributes_to_cib(&mut self, node: usize) {
+        let new = self.nodes[node].is_serving(Part::Cib).then(|| self.connect_to_cib(node, Part::Attributes));
         let Some(own) = &mut self.nodes[node].attributes else { return };
-        own.must_read = own.cib.is_none();
-        if own.must_read {
-            return;
+        let failed = std::mem::take(&mut own.cib.calls);
+        if let Some(new) = new {
+            own.cib = new;
+            self.drive_attributes(node, |machine, _| machine.handle_cib_connection());
+        } else {
+            let delay = self.random_delay((20, 80));
+            self.queue_input(None, node, Part::Attributes, delay, Input::Retry);
         }
-        own.status = Some([None, None]);
-        for (index, query) in status_queries().into_iter().enumerate() {
-            self.send_attributes_cib_request(node, Purpose::Status(index), query);
+
+        for (_, purpose) in failed {
+            self.handle_attributes_cib_result(node, purpose, Err(CibError::NotConnected.rc()));
         }
     }
 
@@ -164,17 +106,17 @@ impl Cluster {
 
     /// Passes an input to the attribute daemon. Deliveries from corosync wait until its state machine has started.
     pub(super) fn handle_attributes_input(&mut self, node: usize, input: Input) {
+        let instant = self.instant();
         let Some(own) = &mut self.nodes[node].attributes else { return };
         if own.machine.is_none() && matches!(input, Input::Corosync(_)) {
             return own.backlog.push(input);
         }
         match input {
             Input::Tick(_) => self.drive_attributes(node, Machine::tick),
-            Input::Lost(_) => self.handle_cib_manager_loss(node),
-            Input::Message(Part::Tools, _, message) => {
+            Input::Message(Part::Tools, message) => {
                 self.drive_attributes(node, |machine, _| drop(machine.handle_request("root", &message)));
             }
-            Input::Retry => self.reconnect_attributes_to_cib(node),
+            Input::Lost(_) | Input::Retry => self.reconnect_attributes_to_cib(node),
             Input::Outbox => own.is_outbox_due = true,
             Input::Corosync(Delivery::Members(members)) => {
                 let hosts = self.hosts(&members);
@@ -182,16 +124,18 @@ impl Cluster {
             }
             Input::Corosync(Delivery::Message(from, message)) => {
                 let from = self.nodes[from].name.clone();
-                let is_missed = self.drops_message(Mutation::MissedValues);
-                if !is_missed && message.to.as_ref().is_none_or(|to| *to == self.nodes[node].name) {
+                if !self.drops_message(Mutation::MissedValues) {
                     self.drive_attributes(node, |machine, now| machine.handle_peer(&from, &message.content, now));
                 }
             }
-            Input::Message(_, is_reply, message) if is_reply || Kind::of(&message) == Ok(Kind::Reply) => {
-                self.handle_attributes_cib_reply(node, &message);
+            Input::Reply(.., reply) => {
+                let (purpose, result) = own.cib.read_reply(reply);
+                self.handle_attributes_cib_result(node, purpose, result);
             }
-            Input::Message(_, _, message) => {
-                self.drive_attributes(node, |machine, now| machine.handle_cib_notification(&message, now));
+            Input::Message(_, event) => {
+                if let Some(notification) = own.cib.read_event(event, instant).and_then(Event::into_notification) {
+                    self.drive_attributes(node, |machine, now| machine.handle_cib_notification(&notification, now));
+                }
             }
             _ => {}
         }
@@ -212,35 +156,34 @@ impl Cluster {
         }
     }
 
-    /// Handles the CIB manager's reply to a request of the attribute daemon, according to the request's [`Purpose`].
-    fn handle_attributes_cib_reply(&mut self, node: usize, message: &Document) {
-        let Some((call, result)) = parse_cib_reply(message) else { return };
-        let Some(own) = &mut self.nodes[node].attributes else { return };
-        match own.calls.remove(&call) {
-            Some(Purpose::Wipe) => self.start_attributes_machine(node, None),
-            Some(Purpose::Write) => {
+    /// Continues what has waited for the CIB manager. After a lost connection, it repeats the deletion at the start and the queries.
+    fn handle_attributes_cib_result(&mut self, node: usize, purpose: Purpose, result: Result<Option<Document>, i32>) {
+        let is_lost = matches!(result, Err(rc) if rc == CibError::NotConnected.rc());
+        match purpose {
+            Purpose::Wipe if is_lost => self.wipe_attributes(node),
+            Purpose::Wipe => self.start_attributes_machine(node, None),
+            Purpose::Write => {
+                self.drive_attributes(node, |machine, now| machine.handle_write_result(result.map(drop), now))
+            }
+            Purpose::Delete => {}
+            Purpose::Values | Purpose::Nodes(_) if is_lost => self.query_status_for_attributes(node),
+            Purpose::Values => {
+                let [_, nodes] = status_queries();
+                self.call_cib_for_attributes(node, Purpose::Nodes(result.ok().flatten().map(Rc::new)), nodes);
+            }
+            Purpose::Nodes(values) => {
+                let nodes = result.ok().flatten();
                 self.drive_attributes(node, |machine, now| {
-                    machine.handle_write_result(result.map(drop), now);
+                    machine.handle_status(values.as_deref(), nodes.as_ref(), now)
                 });
             }
-            Some(Purpose::Status(index)) => {
-                let Some(status) = &mut own.status else { return };
-                status[index] = Some(result.ok().flatten());
-                if let [Some(_), Some(_)] = status {
-                    let [values, nodes] = own.status.take().unwrap_or_default().map(Option::flatten);
-                    self.drive_attributes(node, |machine, now| {
-                        machine.handle_status(values.as_ref(), nodes.as_ref(), now);
-                    });
-                }
-            }
-            Some(Purpose::Delete) | None => {}
         }
     }
 
     /// Passes a request of the user root to the attribute daemon. Returns false if the daemon is not ready for it.
     pub(crate) fn send_attribute_request(&mut self, node: usize, message: &Document) -> bool {
         let is_ready = self.nodes[node].attributes.as_ref().is_some_and(|own| own.machine.is_some());
-        self.dispatch_input(node, Part::Attributes, Input::Message(Part::Tools, false, Rc::new(message.clone())));
+        self.dispatch_input(node, Part::Attributes, Input::Message(Part::Tools, Rc::new(message.clone())));
         is_ready
     }
 
@@ -262,8 +205,8 @@ impl Cluster {
         for action in actions {
             match action {
                 Action::Send(to, message) => self.multicast(node, Part::Attributes, to, message),
-                Action::Write(command) => self.send_attributes_cib_request(node, Purpose::Write, command),
-                Action::Delete(command) => self.send_attributes_cib_request(node, Purpose::Delete, command),
+                Action::Write(command) => self.call_cib_for_attributes(node, Purpose::Write, command),
+                Action::Delete(command) => self.call_cib_for_attributes(node, Purpose::Delete, command),
                 Action::ReadStatus => self.query_status_for_attributes(node),
                 Action::Backup(Backup::Replace(text)) => self.nodes[node].backup = text,
                 Action::Backup(Backup::Append(text)) => self.nodes[node].backup += &text,

@@ -1,41 +1,37 @@
 //! The CIB manager.
 
-use super::readers::{Reader, decode_message};
+use super::{connections::Client, readers::decode_message};
 use crate::{
     Cluster,
     corosync::{Delivery, Message},
-    events::Input,
+    events::{ClientRequest, Input},
     mutation::Mutation,
     part::Part,
 };
 use core_cib::{CibError, Schemas, Upgraded};
 use core_cib_manager::{Action, Channel, ClientIdentity, Envelope, Host, Manager, Setup, System, startup};
 use core_cib_model::values::DateTime;
-use core_ipc::{ClientId, Flags};
-use core_messages::cib::{self, CallOptions, Command, Notification, Subscription};
+use core_ipc::ClientId;
+use core_messages::{attributes, controller, fencer};
 use core_types::Release;
 use core_xml::{Document, Limits};
-use std::{collections::BTreeMap, rc::Rc, time::Duration};
+use pacemaker_client::cib::{self, Command, Notification, Session};
+use std::{rc::Rc, time::Duration};
+use sys_pacemaker_daemon::{CibQueue, cib_result};
 use test_doubles::AnySchema;
 
-/// The client that keeps the journal of `cluster-status`.
-const WITNESS: ClientId = ClientId(u64::MAX);
+impl<T> Client<Session, T> {
+    /// Prepares a call to the CIB manager.
+    pub(crate) fn call_cib(&mut self, command: Command, task: T) -> ClientRequest {
+        let request = self.session.call(command);
+        self.call(request, task)
+    }
 
-/// The manager with its clients.
-#[derive(Clone)]
-pub(crate) struct Cib {
-    pub(crate) manager: Manager,
-    pub(crate) clients: BTreeMap<ClientId, Part>,
-    /// Number of requests of tools that have no reply yet.
-    pub(crate) open_calls: usize,
-    pub(super) readers: BTreeMap<ClientId, Reader>,
-}
-
-impl Cib {
-    pub(super) fn remove_client(&mut self, id: ClientId) {
-        self.clients.remove(&id);
-        self.readers.remove(&id);
-        self.manager.disconnect(id);
+    /// Returns the task that has waited for a reply, and its result.
+    pub(super) fn read_reply(&mut self, reply: Rc<Document>) -> (T, Result<Option<Document>, i32>) {
+        let (call, task) = self.end_call();
+        let reply = self.session.read_reply(call, Rc::unwrap_or_clone(reply)).expect("the reply to the oldest call");
+        (task, cib_result(&reply))
     }
 }
 
@@ -83,7 +79,7 @@ impl Cluster {
             release: self.nodes[node].release,
         };
         let manager = Manager::new(cib, None, setup, &self.local_time(node));
-        self.nodes[node].cib = Some(Cib { manager, clients: BTreeMap::new(), open_calls: 0, readers: BTreeMap::new() });
+        self.nodes[node].cib = Some(manager);
     }
 
     /// Returns a node's time of day as a date and time.
@@ -91,54 +87,39 @@ impl Cluster {
         DateTime::from_timestamp(self.epoch(node))
     }
 
-    /// Registers the daemon `part` as a client of the CIB manager and subscribes it to `notifications`. Returns its
-    /// client id. Panics if the CIB manager does not run.
-    pub(crate) fn connect_to_cib(&mut self, node: usize, part: Part, notifications: &[Notification]) -> ClientId {
-        let id = self.nodes[node].new_client_id();
-        self.register_at_cib(node, id, part, notifications).clients.insert(id, part);
-        id
-    }
-
-    /// Has the CIB manager notify the node's journal of its changes.
-    pub(crate) fn subscribe_witness(&mut self, node: usize) {
-        self.register_at_cib(node, WITNESS, Part::Tools, &[Notification::Diff]);
-    }
-
-    fn register_at_cib(&mut self, node: usize, id: ClientId, part: Part, notifications: &[Notification]) -> &mut Cib {
-        let uuid = format!("{node}-{}", id.0);
+    /// Connects the program `part` to the CIB manager, with its subscriptions. Panics if the manager does not serve.
+    pub(crate) fn connect_to_cib<T>(&mut self, node: usize, part: Part) -> Client<Session, T> {
+        let (id, uuid) = self.open_connection(node, part, Part::Cib);
         let channel = Channel::Local { pid: 100 + part as u32, trusted: true, buffer: usize::MAX };
-        let (text, local_time) = (self.epoch(node).to_string(), self.local_time(node));
-        let now = self.now(node);
-        let system = SchemasOf(self.nodes[node].release);
-        let cib = self.nodes[node].cib.as_mut().expect("a running manager");
-        cib.manager.connect(id, ClientIdentity { uuid, user: "hacluster".to_owned(), writer: true, channel });
-        let name = match part {
-            Part::Controller => "crmd",
-            Part::Attributes => "attrd",
-            Part::Fencer => "stonith-ng",
-            _ => "cibadmin",
+        let identity = ClientIdentity { uuid, user: "hacluster".to_owned(), writer: true, channel };
+        self.drive_cib(node, |manager, _| manager.connect(id, identity));
+
+        let (name, notifications): (_, &[_]) = match part {
+            Part::Controller => (controller::NAME, &CibQueue::NOTIFICATIONS),
+            Part::Attributes => (attributes::NAME, &[Notification::Diff, Notification::Replace]),
+            Part::Fencer => (fencer::NAME, &[Notification::Diff]),
+            _ => ("cibadmin", &[]),
         };
-        let subscription = |kind: &Notification| Subscription { event: Some(kind.name()), enabled: 1 };
-        let subscriptions = notifications.iter().map(|kind| subscription(kind).document(cib::CALLBACK));
-        for message in [cib::registration(Some(name))].into_iter().chain(subscriptions) {
-            let envelope = Envelope { id: 0, flags: Flags::empty() };
-            cib.manager.receive(id, envelope, message, System { now, local_time, time_text: &text, host: &system });
+        let mut session = Session::new(cib::Channel::Local);
+        let welcome = self.shake_hands(node, id, session.register(Some(name)));
+        session.handle_welcome(&welcome).expect("a welcome");
+        for kind in notifications {
+            self.shake_hands(node, id, session.subscribe(Some(kind.name()), true));
         }
-        cib
+        Client::new(id, session)
     }
 
-    /// Queues a request of the daemon `part` for the node's CIB manager. `call` is the call id for the reply.
-    pub(crate) fn call_cib(&mut self, node: usize, part: Part, client: ClientId, call: i32, command: &Command) {
-        let is_synchronous = command.options.contains(CallOptions::SYNC_CALL);
-        let flags = if is_synchronous { Flags::CLIENT_RESPONSE } else { Flags::empty() };
-        let message = Rc::new(command.document(call, &format!("{node}-{}", client.0)));
-        let is_busy = part == Part::Attributes && self.are_attribute_daemons_busy;
-        let delay = self.random_delay(if is_busy { (100, 300) } else { (0, 1) });
-        self.queue_input(Some(part), node, Part::Cib, delay, Input::Request(client, call, flags, message));
+    /// Has the CIB manager notify the node's journal of its changes. No other tool subscribes.
+    pub(crate) fn subscribe_witness(&mut self, node: usize) {
+        let Client { id, session, .. } = self.connect_to_cib::<()>(node, Part::Tools);
+        self.shake_hands(node, id, session.subscribe(Some(Notification::Diff.name()), true));
     }
 
-    /// Passes a timer, a membership, a peer's message or a client's request to the CIB manager. Skips messages for
-    /// other nodes.
+    fn is_witness(&self, node: usize, id: ClientId) -> bool {
+        self.nodes[node].connections.get(&id).is_some_and(|connection| connection.client == Part::Tools)
+    }
+
+    /// Passes a timer, a membership, a peer's message or a client's request to the CIB manager.
     pub(super) fn handle_cib_input(&mut self, node: usize, input: Input) {
         match input {
             Input::Tick(_) => self.drive_cib(node, |manager, system| manager.tick(system)),
@@ -147,13 +128,12 @@ impl Cluster {
             }
             Input::Corosync(Delivery::Message(from, message)) => {
                 let from = self.nodes[from].name.clone();
-                let is_missed = self.drops_message(Mutation::MissedChanges);
-                if !is_missed && message.to.as_ref().is_none_or(|to| *to == self.nodes[node].name) {
+                if !self.drops_message(Mutation::MissedChanges) {
                     let message = Rc::unwrap_or_clone(message.content);
                     self.drive_cib(node, |manager, system| manager.receive_from_peer(&from, message, system));
                 }
             }
-            Input::Request(client, id, flags, message) => {
+            Input::Request(ClientRequest { client, id, flags, message }) => {
                 let message = Rc::unwrap_or_clone(message);
                 let envelope = Envelope { id, flags };
                 self.drive_cib(node, |manager, system| manager.receive(client, envelope, message, system));
@@ -168,16 +148,16 @@ impl Cluster {
         let (text, local_time) = (self.epoch(node).to_string(), self.local_time(node));
         let now = self.now(node);
         let system = SchemasOf(self.nodes[node].release);
-        let Some(cib) = &mut self.nodes[node].cib else { return };
-        act(&mut cib.manager, System { now, local_time, time_text: &text, host: &system });
-        let (actions, deadline) = (cib.manager.take_actions(), cib.manager.deadline());
+        let Some(manager) = &mut self.nodes[node].cib else { return };
+        act(manager, System { now, local_time, time_text: &text, host: &system });
+        let (actions, deadline) = (manager.take_actions(), manager.deadline());
         // several clients get the same event
         let mut last_event: Option<(Rc<[u8]>, Rc<Document>)> = None;
         for action in actions {
             match action {
                 Action::Compress(_) => unreachable!("simulated clients have no limit"),
-                Action::Reply(to, bytes) => self.send_to_cib_client(node, to, true, decode_message(&bytes)),
-                Action::Event(to, bytes) if to != WITNESS && self.read_time().is_some() => {
+                Action::Reply(to, bytes) => self.send_to_client(node, to, true, decode_message(&bytes)),
+                Action::Event(to, bytes) if !self.is_witness(node, to) && self.read_time().is_some() => {
                     self.queue_for_reader(node, to, bytes);
                 }
                 Action::Event(to, bytes) => {
@@ -186,8 +166,11 @@ impl Cluster {
                         let message = decode_message(&bytes);
                         (bytes, message)
                     }));
-                    let message = message.clone();
-                    self.send_to_cib_client(node, to, false, message);
+                    if self.is_witness(node, to) {
+                        self.witness_change(node, message);
+                    } else {
+                        self.send_to_client(node, to, false, message.clone());
+                    }
                 }
                 Action::Send(to, text) => {
                     let content = Rc::new(Document::parse(&text, Limits::default()).expect("valid XML"));
@@ -198,17 +181,5 @@ impl Cluster {
             }
         }
         self.set_timer(node, Part::Cib, deadline.map(Duration::from_secs));
-    }
-
-    /// Queues a reply or event of the CIB manager for a client. Drops it if the client is not connected.
-    fn send_to_cib_client(&mut self, node: usize, to: ClientId, is_reply: bool, message: Rc<Document>) {
-        if to == WITNESS && !is_reply {
-            self.witness_change(node, &message);
-        }
-        let client = self.nodes[node].cib.as_ref().and_then(|cib| cib.clients.get(&to)).copied();
-        if let Some(client) = client {
-            let delay = self.random_delay((0, 1));
-            self.queue_input(Some(Part::Cib), node, client, delay, Input::Message(Part::Cib, is_reply, message));
-        }
     }
 }

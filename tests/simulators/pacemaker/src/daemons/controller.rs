@@ -1,38 +1,34 @@
 //! The controller, and the scheduler that it asks.
 
 use super::{
+    connections::Client,
     fencer::process_id,
-    parse_cib_reply,
     remote::{Link, index_of},
 };
 use crate::{
     Cluster,
     agents::RESOURCE_METADATA,
     corosync::Delivery,
-    events::{Event, Input},
+    events::{ClientRequest, Event, Input},
     mutation::Mutation,
     part::Part,
 };
 use core_controller::{Action, Controller as Machine, Load, Now, Settings};
-use core_ipc::{ClientId, Flags};
 use core_messages::{
     attributes::changes_in,
-    cib::{Kind, Notification},
+    cib::Kind,
     controller::{Header, TransitionKey, task},
     executor::{Command, Operation, Request as ExecutorRequest},
     fencer::Request,
 };
 use core_peers::Host;
 use core_xml::Document;
+use pacemaker_client::{cib, executor, session::Session as _};
+use pacemaker_controld::{Exit, FencerSession, Input as SessionInput};
 use scenario::Rule;
-use std::{
-    collections::{BTreeMap, VecDeque},
-    rc::Rc,
-    time::Duration,
-};
+use std::{collections::BTreeMap, rc::Rc, time::Duration};
+use sys_pacemaker_daemon::CibEvent;
 
-/// Time for which a controller that stops waits for the answers to its last requests, as the daemon does.
-const EXIT_TIME: Duration = Duration::from_secs(5);
 /// Time between two attempts to connect to the fencer.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// Probability of a fault soon after a controller's state has changed, and after it has requested fencing, per mille.
@@ -46,28 +42,14 @@ pub(crate) struct Controller {
     started: Duration,
     /// Members of its partition, as corosync has reported them.
     reached: Vec<usize>,
-    cib: ClientId,
-    last_call: i32,
-    cib_calls: BTreeMap<i32, u32>,
-    executor: ClientId,
-    /// Requests to the executor, which are sent one after the other.
-    commands: VecDeque<(u32, Command)>,
-    running: Option<u32>,
-    fencer: Option<ClientId>,
+    cib: Client<cib::Session>,
+    executor: Client<executor::Session, u32>,
+    has_inheritance: bool,
+    fencer: Option<Client<FencerSession>>,
     /// Its connections, by the indices of their remote nodes.
     pub(crate) links: BTreeMap<usize, Link>,
-
-    exit: Option<Exit>,
-}
-
-/// A controller's pending exit.
-#[derive(Clone, Copy)]
-struct Exit {
-    code: u8,
-    /// Time at which the controller stops waiting for its last requests.
-    deadline: Duration,
-    /// Whether all nodes could reach the node. Otherwise, they may already have requested its fencing.
-    was_reachable: bool,
+    /// Its pending exit, and whether all nodes could reach it then. Otherwise, they may already have requested its fencing.
+    exit: Option<(Exit, bool)>,
 }
 
 /// Returns the id of a controller, which is part of the keys of its transitions.
@@ -81,7 +63,7 @@ impl Cluster {
         let life = self.nodes[node].life(Part::Controller);
         let settings = Settings {
             id: controller_id(node, life),
-            fencer_client: format!("pacemaker-controld.{}", process_id(Part::Controller, life)),
+            fencer_client: format!("{}.{}", FencerSession::CLIENT, process_id(Part::Controller, life)),
             nodes: self.listed_hosts(),
             cluster_name: Some("sim".to_owned()),
             is_restarted,
@@ -95,8 +77,8 @@ impl Cluster {
             release: self.nodes[node].release,
             ..Settings::default()
         };
-        let cib = self.connect_to_cib(node, Part::Controller, &[Notification::Diff, Notification::Replace]);
-        let executor = self.connect_to_executor(node);
+        let cib = self.connect_to_cib(node, Part::Controller);
+        let (executor, greeting) = self.connect_to_executor(node);
         let started = self.queue.now;
         let machine = Machine::new(self.host(node), settings, self.controller_now(node, started));
         self.nodes[node].controller = Some(Controller {
@@ -104,14 +86,10 @@ impl Cluster {
             started,
             reached: Vec::new(),
             cib,
-            last_call: 1,
-            cib_calls: BTreeMap::new(),
             executor,
-            commands: VecDeque::new(),
-            running: None,
+            has_inheritance: greeting.has_inheritance,
             fencer: None,
             links: BTreeMap::new(),
-
             exit: None,
         });
         self.drive_controller(node, |machine, now| {
@@ -123,15 +101,16 @@ impl Cluster {
 
     /// Handles the end of the executor, the fencer or the scheduler in the controller.
     fn handle_lost_daemon(&mut self, node: usize, part: Part) {
+        let instant = self.instant();
         let Some(own) = &mut self.nodes[node].controller else { return };
         match part {
             Part::Executor => {
-                let code = own.machine.handle_executor_lost(true);
+                let code = own.machine.handle_executor_lost(own.has_inheritance);
                 self.exit_daemon(node, Part::Controller, code);
             }
             Part::Fencer => {
-                own.fencer = None;
-                self.drive_controller(node, Machine::handle_fencer_lost);
+                let inputs = own.fencer.take().map_or_default(|mut client| client.session.close(instant));
+                self.pass_to_controller(node, inputs);
                 self.connect_controller_to_fencer(node);
             }
             _ => self.drive_controller(node, Machine::handle_scheduler_lost),
@@ -140,10 +119,10 @@ impl Cluster {
 
     /// Connects the controller to the fencer, or schedules another attempt.
     fn connect_controller_to_fencer(&mut self, node: usize) {
-        let client = self.connect_to_fencer(node, Part::Controller);
+        let client = self.connect_to_fencer::<()>(node, Part::Controller);
         let Some(own) = &mut self.nodes[node].controller else { return };
-        own.fencer = client;
-        if client.is_some() {
+        own.fencer = client.map(|client| Client::new(client.id, FencerSession::new(client.session)));
+        if own.fencer.is_some() {
             return self.drive_controller(node, Machine::handle_fencer_connected);
         }
         let life = self.nodes[node].life(Part::Controller);
@@ -158,28 +137,12 @@ impl Cluster {
             .collect()
     }
 
-    /// Sends the controller's next queued request to the executor, unless an earlier one still waits for its reply.
-    fn send_next_executor_request(&mut self, node: usize) {
-        let Some(own) = &mut self.nodes[node].controller else { return };
-        if own.running.is_some() {
-            return;
-        }
-        let Some((number, command)) = own.commands.pop_front() else { return };
-        own.running = Some(number);
-        own.last_call += 1;
-        let (call, client) = (own.last_call, own.executor);
-        let message = Rc::new(command.document(&format!("{node}-{}", client.0)));
-        let delay = self.random_delay((0, 1));
-        let request = Input::Request(client, call, Flags::CLIENT_RESPONSE, message);
-        self.queue_input(Some(Part::Controller), node, Part::Executor, delay, request);
-    }
-
     /// Returns whether the injected bug drops this input before it reaches the controller.
     fn is_dropped_by_mutation(&self, input: &Input) -> bool {
         match input {
-            Input::Message(Part::Executor, false, _) => self.has_mutation(Mutation::LostResults),
-            Input::Message(Part::Fencer, ..) => self.has_mutation(Mutation::LostFencing),
-            Input::Message(Part::Cib, _, message) => {
+            Input::Message(Part::Executor, _) => self.has_mutation(Mutation::LostResults),
+            Input::Message(Part::Fencer, _) => self.has_mutation(Mutation::LostFencing),
+            Input::Message(Part::Cib, message) => {
                 let is_answer = Kind::of(message) == Ok(Kind::Reply);
                 self.has_mutation(if is_answer { Mutation::LostAnswers } else { Mutation::LostNotifications })
             }
@@ -188,23 +151,27 @@ impl Cluster {
         }
     }
 
-    /// Passes an input to the controller's state machine, unless the injected bug drops it. Skips messages for other
-    /// nodes.
+    /// Passes an input to the controller's state machine, unless the injected bug drops it.
     pub(super) fn handle_controller_input(&mut self, node: usize, input: Input) {
         if self.is_dropped_by_mutation(&input) {
             return;
         }
+        let instant = self.instant();
+        let Some(own) = &mut self.nodes[node].controller else { return };
         match input {
-            Input::Tick(_) => self.drive_controller(node, Machine::tick),
+            Input::Tick(_) => {
+                let timeout = own.fencer.as_mut().and_then(|client| client.session.tick(instant));
+                self.pass_to_controller(node, timeout);
+                self.drive_controller(node, Machine::tick);
+            }
             Input::Corosync(Delivery::Members(members)) => {
                 let hosts = self.hosts(&members);
                 self.drive_controller(node, |machine, now| machine.handle_group(&hosts, now));
             }
             Input::Corosync(Delivery::Quorum(members, is_quorate)) => {
-                let hosts = self.hosts(&members);
-                let Some(own) = &mut self.nodes[node].controller else { return };
                 let has_new = members.iter().any(|member| !own.reached.contains(member));
-                own.reached = members;
+                own.reached.clone_from(&members);
+                let hosts = self.hosts(&members);
                 if has_new {
                     let listed = self.listed_hosts();
                     self.drive_controller(node, |machine, now| machine.handle_node_list(&listed, now));
@@ -214,33 +181,41 @@ impl Cluster {
             Input::Corosync(Delivery::Message(from, message)) => {
                 self.record_joined_dc(node, from, &message.content);
                 let from = self.nodes[from].name.clone();
-                let is_missed = self.drops_message(Mutation::MissedOrders);
-                if !is_missed && message.to.as_ref().is_none_or(|to| *to == self.nodes[node].name) {
+                if !self.drops_message(Mutation::MissedOrders) {
                     let message = Rc::unwrap_or_clone(message.content);
                     self.drive_controller(node, |machine, now| machine.handle_peer_message(&from, message, now));
                 }
             }
-            Input::Message(Part::Cib, _, message) => self.handle_controller_cib_message(node, &message),
-            Input::Message(Part::Executor, true, message) => {
-                let answered = self.nodes[node].controller.as_mut().and_then(|own| own.running.take());
-                if let Some(number) = answered {
-                    self.drive_controller(node, |machine, now| {
-                        machine.handle_executor_reply(number, Some(&message), now);
-                    });
-                    self.send_next_executor_request(node);
+            Input::Reply(.., reply) => {
+                let (_, number) = own.executor.end_call();
+                self.pass_to_controller(node, [SessionInput::ExecutorReply(number, Some(Rc::unwrap_or_clone(reply)))]);
+            }
+            Input::Message(Part::Cib, event) => {
+                let Some(event) = own.cib.read_event(event, instant).and_then(CibEvent::of) else { return };
+                if let CibEvent::Notification(_) = event {
+                    // the other nodes get the same change
+                    if own.machine.is_leader() {
+                        self.moments.push(self.queue.now);
+                    }
+                    if self.has_mutation(Mutation::RepeatedNotifications) {
+                        self.pass_to_controller(node, [SessionInput::Cib(event.clone())]);
+                    }
+                }
+                self.pass_to_controller(node, [SessionInput::Cib(event)]);
+            }
+            Input::Message(Part::Executor, event) => {
+                if let Some(executor::Incoming::Event(event)) = own.executor.read_event(event, instant) {
+                    self.pass_to_controller(node, [SessionInput::ExecutorEvent(None, event)]);
                 }
             }
-            Input::Message(Part::Executor, false, message) => {
-                self.drive_controller(node, |machine, now| machine.handle_executor_event(None, &message, now));
+            Input::Message(Part::Fencer, event) => {
+                // without an input, the session's deadline may still have moved
+                let input = own.fencer.as_mut().and_then(|client| client.read_event(event, instant));
+                self.drive_controller(node, |machine, now| input.into_iter().for_each(|own| own.pass_to(machine, now)));
             }
-            Input::Message(Part::Tools, _, message) => {
+            Input::Message(_, message) => {
                 let message = Rc::unwrap_or_clone(message);
                 self.drive_controller(node, |machine, now| machine.handle_client("tool", "root", message, now));
-            }
-            Input::Message(_, _, message) => {
-                if let Some(message) = core_messages::fencer::Notification::of(&message) {
-                    self.drive_controller(node, |machine, now| machine.handle_fencer_message(message, now));
-                }
             }
             Input::Metadata(agent) => {
                 let text = (agent.class == "ocf").then_some(RESOURCE_METADATA);
@@ -262,22 +237,10 @@ impl Cluster {
         }
     }
 
-    /// Passes a notification of the CIB manager, or its reply to an open request, to the controller.
-    fn handle_controller_cib_message(&mut self, node: usize, message: &Document) {
-        if Kind::of(message) != Ok(Kind::Reply) {
-            // the other nodes get the same change
-            if self.nodes[node].controller.as_ref().is_some_and(|own| own.machine.is_leader()) {
-                self.moments.push(self.queue.now);
-            }
-            if self.has_mutation(Mutation::RepeatedNotifications) {
-                self.drive_controller(node, |machine, now| machine.handle_cib_event(message, now));
-            }
-            return self.drive_controller(node, |machine, now| machine.handle_cib_event(message, now));
-        }
-        let Some((call, result)) = parse_cib_reply(message) else { return };
-        let number = self.nodes[node].controller.as_mut().and_then(|own| own.cib_calls.remove(&call));
-        if let Some(number) = number {
-            self.drive_controller(node, |machine, now| machine.handle_cib_reply(number, result, now));
+    /// Passes the events of a session to the controller.
+    pub(super) fn pass_to_controller(&mut self, node: usize, inputs: impl IntoIterator<Item = SessionInput>) {
+        for input in inputs {
+            self.drive_controller(node, |machine, now| input.pass_to(machine, now));
         }
     }
 
@@ -296,18 +259,21 @@ impl Cluster {
         }
         self.carry_out_for_controller(node, actions);
         self.set_timer(node, Part::Controller, deadline);
+        let limit = self.nodes[node].controller.as_ref().and_then(|own| own.fencer.as_ref()?.session.deadline());
+        self.set_timer(node, Part::Controller, limit.map(|limit| limit - self.origin));
         self.finish_controller_exit(node);
     }
 
     /// Carries out the controller's actions, and reports votes, operations, fail counts and fencing requests to the
     /// observer. A reset cuts the node's power and drops the remaining actions.
     fn carry_out_for_controller(&mut self, node: usize, actions: Vec<Action>) {
+        let instant = self.instant();
         for action in actions {
             let Some(own) = &mut self.nodes[node].controller else { return };
             match action {
                 Action::Send(to, message) => {
                     if Header::of(&message).is_some_and(|header| header.task == task::VOTE) {
-                        let calls = own.cib_calls.len() + own.commands.len();
+                        let calls = own.cib.session.open_calls() + own.executor.calls.len();
                         self.observer.check_vote(self.members().len(), calls, self.queue.now);
                     }
                     if Header::of(&message).is_some_and(|header| header.task == task::INVOKE) {
@@ -316,10 +282,9 @@ impl Cluster {
                     self.multicast(node, Part::Controller, to, message);
                 }
                 Action::Cib(number, command) => {
-                    own.last_call += 1;
-                    let (call, client) = (own.last_call, own.cib);
-                    own.cib_calls.insert(call, number);
-                    self.call_cib(node, Part::Controller, client, call, &command);
+                    let request = own.cib.session.post(number, command, None).expect("few open calls");
+                    let request = ClientRequest::post(own.cib.id, request);
+                    self.send_request(node, request);
                 }
                 Action::Execute { remote: Some(name), number, command } => {
                     self.execute_remotely(node, index_of(&name), number, &command);
@@ -327,16 +292,17 @@ impl Cluster {
                 Action::Remote(name, action) => self.carry_out_for_remote(node, index_of(&name), &action),
                 Action::Execute { remote: None, number, command } => {
                     let is_leader = own.machine.is_leader();
+                    let request = own.executor.session.request(&command).expect("a registered session");
+                    let request = own.executor.call(request, number);
                     self.check_transition_key(node, is_leader, &command);
-                    if let Some(own) = &mut self.nodes[node].controller {
-                        own.commands.push_back((number, command));
-                    }
-                    self.send_next_executor_request(node);
+                    self.send_request(node, request);
                 }
                 Action::ReadMetadata(agent) => self.read_metadata(node, agent),
-                Action::Fencer(id, call) => {
-                    let (reached, Some(client)) = (own.reached.clone(), own.fencer) else { continue };
-                    self.call_fencer(node, Part::Controller, client, id, &call);
+                Action::Fencer(purpose, call) => {
+                    let (reached, client) = (own.reached.clone(), own.fencer.as_mut().expect("a connection"));
+                    let request = client.session.post(purpose, call.clone(), instant).expect("few open calls");
+                    let request = ClientRequest::post(client.id, request);
+                    self.send_request(node, request);
                     if let Request::Fence { target, .. } = &call.request {
                         self.observer.check_fencing_request(&self.nodes, &reached, target, self.queue.now);
                         self.maybe_schedule_targeted_fault(FAULT_CHANCE_AFTER_FENCING);
@@ -353,9 +319,11 @@ impl Cluster {
                     self.queue_input(Some(Part::Controller), node, Part::Attributes, delay, Input::Outbox);
                 }
                 Action::Reset(_) => return self.reset(node),
-                Action::Leave(code) | Action::Exit(code) => {
-                    let (deadline, was_reachable) = (self.queue.now + EXIT_TIME, self.network.is_in_full_ring(node));
-                    own.exit.get_or_insert(Exit { code, deadline, was_reachable });
+                Action::Leave(code) => {
+                    own.exit.get_or_insert((Exit::orderly(code, instant), self.network.is_in_full_ring(node)));
+                }
+                Action::Exit(code) => {
+                    own.exit.get_or_insert((Exit::immediate(code, instant), self.network.is_in_full_ring(node)));
                 }
                 Action::Log(line) => self.log(node, Part::Controller, &line),
                 // like a file that cannot be written, which makes the next controller more careful
@@ -439,16 +407,15 @@ impl Cluster {
         }
     }
 
-    /// Ends the controller if it has requested its exit. With status 0, it first waits up to [`EXIT_TIME`] for its last
-    /// requests.
+    /// Ends the controller if it has requested its exit, and need not wait for its last requests.
     fn finish_controller_exit(&mut self, node: usize) {
         let own = &self.nodes[node];
-        let Some((exit, controller)) = own.controller.as_ref().and_then(|own| Some((own.exit?, own))) else { return };
-        let Exit { code, deadline, was_reachable } = exit;
-        if code == 0 && self.queue.now < deadline && (!controller.cib_calls.is_empty() || !own.outbox.is_empty()) {
-            return self.set_timer(node, Part::Controller, Some(deadline));
+        let Some(Controller { exit: Some((exit, was_reachable)), cib, .. }) = &own.controller else { return };
+        if !exit.is_due(cib.session.is_idle() && own.outbox.is_empty(), self.instant()) {
+            return self.set_timer(node, Part::Controller, Some(exit.deadline - self.origin));
         }
-        if code == 0 && was_reachable && self.network.is_in_full_ring(node) {
+        let code = exit.code;
+        if code == 0 && *was_reachable && self.network.is_in_full_ring(node) {
             self.observer.record_clean_stop(&self.nodes, node, self.queue.now);
             self.harm.record_shutdown(&self.nodes[node]);
         }

@@ -1,18 +1,23 @@
 //! The executor.
 
+use super::connections::Client;
 use crate::{
     Cluster,
-    events::{AgentAction, Input, Segment},
+    events::{AgentAction, ClientRequest, Input, Segment},
     part::Part,
 };
 use core_executor::{
     Action, ClientIdentity, Executor as Machine, Now, OperationId, RelayAction, no_connection, reduce_to_errno,
 };
 use core_ipc::ClientId;
-use core_messages::{
-    executor,
-    fencer::{Call, Notification},
+use core_messages::executor::mark_remote;
+use core_xml::Document;
+use pacemaker_client::{
+    CallId,
+    executor::{self, Greeting},
+    fencer::{self, Call, Event, FenceResult, Reply, Wait},
 };
+use pacemaker_controld::executor_settings;
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 
 /// Maximum number of further attempts to connect to the fencer, and the pause between them.
@@ -23,21 +28,21 @@ const PAUSE: Duration = Duration::from_secs(2);
 #[derive(Clone)]
 pub(crate) struct Executor {
     machine: Machine,
-    pub(super) controller: Option<ClientId>,
+    /// When its monotonic clock was zero. A remote node reports that clock as its uptime.
+    started: Duration,
     /// On the remote node, the connections of controllers.
     pub(super) links: Vec<ClientId>,
     /// Whether it accepts further connections of controllers.
     pub(super) is_listening: bool,
-    fencer: Option<ClientId>,
-    last_call: i32,
-    /// Open requests to the fencer.
-    fencings: BTreeMap<i32, OperationId>,
+    fencer: Option<Client<fencer::Session, OperationId>>,
+    /// The calls to the fencer whose results arrive as events.
+    fencings: BTreeMap<CallId, OperationId>,
 }
 
 impl Cluster {
     /// Starts a node's executor, without resources and connections. It inherits the agents of earlier ones.
     pub(super) fn start_executor(&mut self, node: usize) {
-        let (own, now) = (&self.nodes[node], self.now(node));
+        let (own, now) = (&self.nodes[node], Now { monotonic: Duration::ZERO, ..self.now(node) });
         let mut machine =
             if own.is_remote() { Machine::for_remote_node(own.release, None) } else { Machine::new(own.release) };
         for (_, process) in self.processes.iter_mut().filter(|((owner, _), _)| *owner == node) {
@@ -51,50 +56,36 @@ impl Cluster {
         }
         let executor = Executor {
             machine,
-            controller: None,
+            started: self.queue.now,
             links: Vec::new(),
             is_listening: true,
             fencer: None,
-            last_call: 1,
             fencings: BTreeMap::new(),
         };
         self.nodes[node].executor = Some(executor);
         self.carry_out_for_executor(node);
     }
 
-    /// Registers the controller as a client of the executor. Returns its client id. Panics if no executor runs.
-    pub(super) fn connect_to_executor(&mut self, node: usize) -> ClientId {
-        let id = self.nodes[node].new_client_id();
-        self.register_at_executor(node, id, false);
-        self.nodes[node].executor.as_mut().expect("a running executor").controller = Some(id);
-        id
-    }
-
-    /// Connects and registers a controller, which runs on another node if `is_remote`.
-    fn register_at_executor(&mut self, node: usize, id: ClientId, is_remote: bool) {
-        let uuid = format!("{node}-{}", id.0);
-        let hello = executor::registration(Some("crmd"), is_remote, self.nodes[node].release);
-        self.drive_executor(node, |executor, now| {
-            if is_remote {
-                executor.connect_remote(id, uuid);
-            } else {
-                executor.connect(id, ClientIdentity { uuid, pid: 1, privileged: true });
-            }
-            executor.receive(id, 1, &hello, now);
+    /// Connects the controller to the executor of its node. Panics if that does not serve.
+    pub(super) fn connect_to_executor(&mut self, node: usize) -> (Client<executor::Session, u32>, Greeting) {
+        let (id, uuid) = self.open_connection(node, Part::Controller, Part::Executor);
+        self.drive_executor(node, |executor, _| {
+            executor.connect(id, ClientIdentity { uuid, pid: 1, privileged: true })
         });
-    }
 
-    /// Removes a client.
-    fn disconnect_from_executor(&mut self, node: usize, client: ClientId) {
-        self.nodes[node].executor.iter_mut().for_each(|own| own.links.retain(|link| *link != client));
-        self.drive_executor(node, |executor, now| executor.disconnect(client, now));
+        let mut session = executor::Session::local(executor_settings(self.nodes[node].release));
+        let welcome = self.shake_hands(node, id, session.register());
+        let greeting = session.read_welcome(&welcome).expect("a welcome");
+        (Client::new(id, session), greeting)
     }
 
     /// Passes a timer, a request or a result from the fencer to the executor, or retries a request to the fencer.
     pub(super) fn handle_executor_input(&mut self, node: usize, input: Input) {
+        let instant = self.instant();
+        let Some(own) = &mut self.nodes[node].executor else { return };
         match input {
             Input::Tick(_) => self.drive_executor(node, Machine::tick),
-            Input::Request(client, id, _, message) => {
+            Input::Request(ClientRequest { client, id, message, .. }) => {
                 self.drive_executor(node, |executor, now| executor.receive(client, id, &message, now));
             }
             Input::AgentExit(operation, exit) => {
@@ -110,21 +101,36 @@ impl Cluster {
             Input::Stop => self.drive_executor(node, |executor, now| {
                 executor.relay().into_iter().for_each(|relay| relay.handle_termination(now.monotonic));
             }),
-            Input::Lost(_) => self.drive_executor(node, Machine::fencer_lost),
-            Input::Connect(client) => {
-                self.nodes[node].executor.iter_mut().for_each(|own| own.links.push(client));
-                self.register_at_executor(node, client, true);
+            Input::Lost(_) => {
+                own.fencer = None;
+                own.fencings.clear();
+                self.drive_executor(node, Machine::fencer_lost);
             }
-            Input::Disconnect(client) => self.disconnect_from_executor(node, client),
+            Input::Connect(ClientRequest { client, id, message, .. }) => {
+                own.links.push(client);
+                self.drive_executor(node, |executor, now| {
+                    executor.connect_remote(client, format!("{node}-{}", client.0));
+                    executor.receive(client, id, &message, now);
+                });
+            }
+            Input::Disconnect(client) => {
+                own.links.retain(|link| *link != client);
+                self.drive_executor(node, |executor, now| executor.disconnect(client, now));
+            }
             Input::AskFencer(operation, call, attempts) => {
                 self.send_executor_fence_request(node, operation, call, attempts);
             }
-            Input::Message(_, is_reply, message) => {
-                let Some(Notification::Result(call, result)) = Notification::of(&message) else { return };
-                let outcome = if is_reply { reduce_to_errno(&result.outcome) } else { result.outcome };
-                if let Some(operation) = self.nodes[node].executor.as_mut().and_then(|own| own.fencings.remove(&call)) {
-                    self.drive_executor(node, |executor, now| executor.handle_fencer_result(operation, outcome, now));
-                }
+            Input::Reply(.., reply) => {
+                let Some((call, operation)) = own.fencer.as_mut().map(Client::end_call) else { return };
+                let reply = Reply::read(call, Rc::unwrap_or_clone(reply)).expect("the reply to the oldest call");
+                let outcome = reduce_to_errno(&reply.result.outcome);
+                self.drive_executor(node, |executor, now| executor.handle_fencer_result(operation, outcome, now));
+            }
+            Input::Message(_, event) => {
+                let event = own.fencer.as_mut().and_then(|client| client.read_event(event, instant));
+                let Some(Event::Finished { call, result: Ok(FenceResult { outcome, .. }) }) = event else { return };
+                let operation = own.fencings.remove(&call).expect("an operation for each call");
+                self.drive_executor(node, |executor, now| executor.handle_fencer_result(operation, outcome, now));
             }
             _ => {}
         }
@@ -134,68 +140,53 @@ impl Cluster {
     pub(crate) fn drive_executor(&mut self, node: usize, act: impl FnOnce(&mut Machine, Now)) {
         let now = self.now(node);
         let Some(own) = &mut self.nodes[node].executor else { return };
-        act(&mut own.machine, now);
+        act(&mut own.machine, Now { monotonic: now.monotonic - own.started, ..now });
         self.carry_out_for_executor(node);
     }
 
-    /// Carries out the executor's actions until none is left, then sets its timer. Only controllers receive replies
-    /// and notifications.
+    /// Carries out the executor's actions until none is left, then sets its timer.
     fn carry_out_for_executor(&mut self, node: usize) {
-        let is_remote = self.nodes[node].is_remote();
-        loop {
-            let Some(own) = &mut self.nodes[node].executor else { return };
-            let (actions, controller) = (own.machine.take_actions(), own.controller);
-            if actions.is_empty() {
-                break;
-            }
-            for action in actions {
-                let answer = match action {
-                    Action::Reply(to, id, message) if is_remote => {
-                        self.send_to_link(node, to, Segment::Reply(id, Rc::new(message)));
-                        continue;
-                    }
-                    Action::Notify(to, message) if is_remote => {
-                        to.into_iter()
-                            .for_each(|client| self.send_to_link(node, client, Segment::Event(message.clone())));
-                        continue;
-                    }
-                    Action::Reply(to, _, message) if Some(to) == controller => (true, Rc::new(message)),
-                    Action::Notify(to, message) if controller.is_some_and(|known| to.contains(&known)) => {
-                        (false, message)
-                    }
-                    Action::Start(operation, invocation) => {
-                        let record = self.nodes[node].executor.as_ref().and_then(|own| own.machine.work(operation));
-                        self.start_agent(node, operation, &invocation, record);
-                        self.drive_executor(node, |executor, now| executor.started(operation, 1, now));
-                        continue;
-                    }
-                    Action::Kill(operation, _) => {
-                        self.kill_agent(node, operation);
-                        continue;
-                    }
-                    Action::Fence(operation, call) => {
-                        self.send_executor_fence_request(node, operation, Rc::new(call), 0);
-                        continue;
-                    }
-                    Action::CallSystemd(operation, request) => {
-                        let record = self.nodes[node].executor.as_ref().and_then(|own| own.machine.work(operation));
-                        self.call_systemd(node, operation, &request.call, record);
-                        continue;
-                    }
-                    Action::Log(line) => {
-                        self.log(node, Part::Executor, &line);
-                        continue;
-                    }
-                    _ => continue,
-                };
-                let delay = self.random_delay((0, 1));
-                let message = Input::Message(Part::Executor, answer.0, answer.1);
-                self.queue_input(Some(Part::Executor), node, Part::Controller, delay, message);
-            }
+        while let Some(actions) = self.nodes[node].executor.as_mut().map(|own| own.machine.take_actions())
+            && !actions.is_empty()
+        {
+            actions.into_iter().for_each(|action| self.carry_out_executor_action(node, action));
         }
-        let timer = self.nodes[node].executor.as_ref().and_then(|executor| executor.machine.next_timer());
+        let timer = self.nodes[node].executor.as_ref().and_then(|own| Some(own.started + own.machine.next_timer()?));
         self.set_timer(node, Part::Executor, timer);
         self.carry_out_for_relay(node);
+    }
+
+    fn carry_out_executor_action(&mut self, node: usize, action: Action) {
+        let work = |operation| self.nodes[node].executor.as_ref().and_then(|own| own.machine.work(operation));
+        match action {
+            Action::Reply(to, id, message) => self.send_to_executor_client(node, to, Some(id), Rc::new(message)),
+            Action::Notify(to, message) => {
+                to.into_iter().for_each(|client| self.send_to_executor_client(node, client, None, message.clone()));
+            }
+            Action::Start(operation, invocation) => {
+                let record = work(operation);
+                self.start_agent(node, operation, &invocation, record);
+                self.drive_executor(node, |executor, now| executor.started(operation, 1, now));
+            }
+            Action::Kill(operation, _) => self.kill_agent(node, operation),
+            Action::Fence(operation, call) => self.send_executor_fence_request(node, operation, Rc::new(call), 0),
+            Action::CallSystemd(operation, request) => {
+                let record = work(operation);
+                self.call_systemd(node, operation, &request.call, record);
+            }
+            Action::Log(line) => self.log(node, Part::Executor, &line),
+            _ => {}
+        }
+    }
+
+    /// Sends the reply to the request with this id, or else a notification.
+    fn send_to_executor_client(&mut self, node: usize, to: ClientId, reply_to: Option<i32>, mut message: Rc<Document>) {
+        if self.nodes[node].is_remote() {
+            mark_remote(Rc::make_mut(&mut message), reply_to);
+            self.send_to_link(node, to, Segment::Message(message));
+        } else {
+            self.send_to_client(node, to, reply_to.is_some(), message);
+        }
     }
 
     /// Carries out the actions of a remote executor's relay. It has no clients.
@@ -203,7 +194,7 @@ impl Cluster {
         let relay = self.nodes[node].executor.as_mut().and_then(|own| own.machine.relay());
         for action in relay.map_or_default(core_executor::Relay::take_actions) {
             match action {
-                RelayAction::Notify(to, message) => self.send_to_link(node, to, Segment::Event(Rc::new(message))),
+                RelayAction::Notify(to, message) => self.send_to_executor_client(node, to, None, Rc::new(message)),
                 RelayAction::StopListening => {
                     self.nodes[node].executor.iter_mut().for_each(|own| own.is_listening = false);
                 }
@@ -217,12 +208,12 @@ impl Cluster {
     /// Sends the executor's request for an operation to the fencer, and connects first if necessary. Without a fencer,
     /// retries every [`PAUSE`] and fails the operation after [`ATTEMPTS`] retries.
     fn send_executor_fence_request(&mut self, node: usize, operation: OperationId, call: Rc<Call>, attempts: u32) {
-        let known = self.nodes[node].executor.as_ref().and_then(|executor| executor.fencer);
-        let is_known =
-            |id: &ClientId| self.nodes[node].fencer.as_ref().is_some_and(|fencer| fencer.clients.contains_key(id));
-        let client = known.filter(is_known).or_else(|| self.connect_to_fencer(node, Part::Executor));
+        let is_new = self.nodes[node].executor.as_ref().is_some_and(|own| own.fencer.is_none());
+        let new = if is_new { self.connect_to_fencer(node, Part::Executor) } else { None };
+        let instant = self.instant();
         let Some(own) = &mut self.nodes[node].executor else { return };
-        let Some(client) = client else {
+        own.fencer = own.fencer.take().or(new);
+        let Some(client) = &mut own.fencer else {
             if attempts == ATTEMPTS {
                 return self.drive_executor(node, |executor, now| {
                     executor.handle_fencer_result(operation, no_connection(), now);
@@ -231,10 +222,15 @@ impl Cluster {
             let again = Input::AskFencer(operation, call, attempts + 1);
             return self.queue_input(None, node, Part::Executor, PAUSE, again);
         };
-        own.fencer = Some(client);
-        own.last_call += 1;
-        let number = own.last_call;
-        own.fencings.insert(number, operation);
-        self.call_fencer(node, Part::Executor, client, number, &call);
+
+        let request = if call.is_synchronous() {
+            let request = client.session.call(Rc::unwrap_or_clone(call)).expect("a registered session");
+            client.call(request, operation)
+        } else {
+            let request = client.session.start(Rc::unwrap_or_clone(call), Wait::default(), instant).expect("few calls");
+            own.fencings.insert(request.call, operation);
+            ClientRequest::post(client.id, request)
+        };
+        self.send_request(node, request);
     }
 }

@@ -1,21 +1,27 @@
 //! The fencer.
 
-use crate::{Cluster, corosync::Delivery, events::Input, part::Part};
-use core_fencer::{Action, Address, AgentExit, ClientIdentity, Fencer as Machine, Now, Settings};
-use core_ipc::{ClientId, Flags};
-use core_messages::{
-    cib::{self, CallOptions, Command, Notification, Operation},
-    fencer::{self, Call, FenceResult},
+use super::connections::Client;
+use crate::{
+    Cluster,
+    corosync::Delivery,
+    events::{ClientRequest, Input},
+    part::Part,
 };
+use core_fencer::{Action, Address, AgentExit, ClientIdentity, Fencer as Machine, Now, Settings};
 use core_xml::Document;
-use std::{collections::BTreeMap, rc::Rc};
+use pacemaker_client::{
+    CALL_TIMEOUT,
+    cib::{self, CallOptions, Command, Event, Operation},
+    fencer::{Session, Topic},
+};
+use pacemaker_controld::FencerSession;
+use std::rc::Rc;
 
-/// The fencer with its clients.
+/// The fencer with its connection to the CIB manager.
 #[derive(Clone)]
 pub(crate) struct Fencer {
     pub(crate) machine: Machine,
-    pub(crate) clients: BTreeMap<ClientId, Part>,
-    cib: ClientId,
+    cib: Client<cib::Session>,
 }
 
 /// Returns a simulated process id, which differs for each daemon and each of its lives.
@@ -26,15 +32,14 @@ pub(super) fn process_id(part: Part, life: u64) -> u32 {
 impl Cluster {
     /// Starts a node's fencer, which requests the CIB. In the model cluster, that takes as long as with a large one.
     pub(super) fn start_fencer(&mut self, node: usize) {
-        let cib = self.connect_to_cib(node, Part::Fencer, &[Notification::Diff]);
+        let cib = self.connect_to_cib(node, Part::Fencer);
         let settings = Settings {
             node: self.nodes[node].name.as_str().into(),
             follows_cib: true,
             release: self.nodes[node].release,
             ..Settings::default()
         };
-        let clients = BTreeMap::new();
-        self.nodes[node].fencer = Some(Fencer { machine: Machine::new(settings), clients, cib });
+        self.nodes[node].fencer = Some(Fencer { machine: Machine::new(settings), cib });
         if !self.configuration().is_model() {
             return self.read_cib_for_fencer(node);
         }
@@ -44,44 +49,32 @@ impl Cluster {
 
     /// Queries the local CIB manager for the whole CIB. The reply replaces the fencer's copy.
     fn read_cib_for_fencer(&mut self, node: usize) {
-        let Some(client) = self.nodes[node].fencer.as_ref().map(|fencer| fencer.cib) else { return };
-        let options = CallOptions::SCOPE_LOCAL | CallOptions::SYNC_CALL;
-        let query = Command { operation: Operation::Query.name().to_owned(), options, ..Command::default() };
-        self.call_cib(node, Part::Fencer, client, 2, &query);
+        let Some(own) = &mut self.nodes[node].fencer else { return };
+        let request = own.cib.call_cib(Command::new(Operation::Query, CallOptions::SCOPE_LOCAL), ());
+        self.send_request(node, request);
     }
 
-    /// Registers the daemon `part` as a client of the fencer; a controller also subscribes to fencing events. Returns
-    /// the client id, or `None` if the fencer does not serve.
-    pub(crate) fn connect_to_fencer(&mut self, node: usize, part: Part) -> Option<ClientId> {
+    /// Connects the program `part` to the fencer, with its subscriptions. Returns `None` if the fencer does not serve.
+    pub(crate) fn connect_to_fencer<T>(&mut self, node: usize, part: Part) -> Option<Client<Session, T>> {
         self.nodes[node].is_serving(Part::Fencer).then_some(())?;
-        let id = self.nodes[node].new_client_id();
+        let (id, uuid) = self.open_connection(node, part, Part::Fencer);
         let pid = process_id(part, self.nodes[node].life(part));
+        self.drive_fencer(node, |fencer, _| fencer.connect(id, ClientIdentity { uuid, pid, is_privileged: true }));
+
         let name = part.daemon().map_or("stonith_admin", |daemon| daemon.definition().name);
-        let (register, subscribe) =
-            (fencer::registration(Some(name)), fencer::subscription(fencer::Event::Fence.name(), true));
-        self.drive_fencer(node, |fencer, now| {
-            fencer.connect(id, ClientIdentity { uuid: format!("{node}-{}", id.0), pid, is_privileged: true });
-            fencer.receive(id, (1, Flags::CLIENT_RESPONSE), register, now);
-            if part == Part::Controller {
-                fencer.receive(id, (2, Flags::CLIENT_RESPONSE), subscribe, now);
-            }
-        });
-        self.nodes[node].fencer.as_mut()?.clients.insert(id, part);
-        Some(id)
+        let mut session = Session::new(CALL_TIMEOUT);
+        let welcome = self.shake_hands(node, id, session.registration(Some(name)));
+        session.handle_welcome(&welcome).expect("a welcome");
+        for topic in FencerSession::TOPICS.iter().filter(|_| part == Part::Controller) {
+            self.shake_hands(node, id, session.subscription(topic.name(), true));
+        }
+        Some(Client::new(id, session))
     }
 
-    /// Queues a request of the daemon `part` for the node's fencer. `number` is the call id for the reply.
-    pub(crate) fn call_fencer(&mut self, node: usize, part: Part, client: ClientId, number: i32, call: &Call) {
-        let flags = if call.is_synchronous() { Flags::CLIENT_RESPONSE } else { Flags::empty() };
-        let message = Rc::new(call.document(&format!("{node}-{}", client.0), number));
-        let delay = self.random_delay((0, 1));
-        self.queue_input(Some(part), node, Part::Fencer, delay, Input::Request(client, number, flags, message));
-    }
-
-    /// Passes a timer, a membership, a peer's message, a client's request or a message of the CIB manager to the
-    /// fencer. Skips messages for other nodes.
+    /// Passes a timer, a membership, a peer's message, a client's request or a message of the CIB manager to the fencer.
     pub(super) fn handle_fencer_input(&mut self, node: usize, input: Input) {
-        let local = self.local_time(node);
+        let (local, instant) = (self.local_time(node), self.instant());
+        let Some(own) = &mut self.nodes[node].fencer else { return };
         match input {
             Input::Tick(_) => self.drive_fencer(node, Machine::tick),
             Input::Retry => self.read_cib_for_fencer(node),
@@ -91,26 +84,26 @@ impl Cluster {
             }
             Input::Corosync(Delivery::Message(from, message)) => {
                 let from = self.nodes[from].name.clone();
-                if message.to.as_ref().is_none_or(|to| *to == self.nodes[node].name) {
-                    self.drive_fencer(node, |fencer, now| fencer.receive_from_peer(&from, &message.content, now));
-                }
+                self.drive_fencer(node, |fencer, now| fencer.receive_from_peer(&from, &message.content, now));
             }
             Input::FenceAgentExit(run, exit) => {
                 self.drive_fencer(node, |fencer, now| {
                     fencer.handle_agent_exit(run, AgentExit { pid: 1, exit: Ok(exit) }, now);
                 });
             }
-            Input::Request(client, id, flags, message) => {
+            Input::Request(ClientRequest { client, id, flags, message }) => {
                 let message = Rc::unwrap_or_clone(message);
                 self.drive_fencer(node, |fencer, now| fencer.receive(client, (id, flags), message, now));
             }
-            Input::Message(_, _, message) if cib::Kind::of(&message) == Ok(cib::Kind::Reply) => {
-                if let Some(cib) = cib::output_of(&message) {
+            Input::Reply(.., reply) => {
+                if let ((), Ok(Some(cib))) = own.cib.read_reply(reply) {
                     self.drive_fencer(node, |fencer, now| fencer.replace_cib(cib, local, now));
                 }
             }
-            Input::Message(_, _, message) => {
-                self.drive_fencer(node, |fencer, now| fencer.follow_cib(&message, local, now));
+            Input::Message(_, event) => {
+                if let Some(notification) = own.cib.read_event(event, instant).and_then(Event::into_notification) {
+                    self.drive_fencer(node, |fencer, now| fencer.follow_cib(&notification, local, now));
+                }
             }
             _ => {}
         }
@@ -143,7 +136,7 @@ impl Cluster {
                 Action::Notify(event, message) => {
                     let addresses = own.machine.subscribers(event);
                     self.send_to_fencer_clients(node, addresses, &message);
-                    if event == fencer::Event::Fence {
+                    if event == Topic::Fence {
                         self.witness_fencing(node, &message);
                     }
                 }
@@ -159,25 +152,10 @@ impl Cluster {
         self.set_timer(node, Part::Fencer, timer);
     }
 
-    /// Records the fencer's reply to a tool. Tools ignore everything else.
-    pub(super) fn record_fence_result(&mut self, node: usize, input: &Input) {
-        if let Input::Message(Part::Fencer, true, reply) = input
-            && let Some(call) = fencer::call_in(reply)
-        {
-            let result = FenceResult::find(reply).map(|found| FenceResult::of(reply, found));
-            self.nodes[node].fence_results.insert(call, result.is_some_and(|result| result.is_success()));
-        }
-    }
-
     /// Queues a reply or event of the fencer for each of these clients that is still connected.
     fn send_to_fencer_clients(&mut self, node: usize, to: impl IntoIterator<Item = Address>, message: &Document) {
         for Address { client, request } in to {
-            let client = self.nodes[node].fencer.as_ref().and_then(|fencer| fencer.clients.get(&client)).copied();
-            if let Some(client) = client {
-                let delay = self.random_delay((0, 1));
-                let message = Input::Message(Part::Fencer, request.is_some(), Rc::new(message.clone()));
-                self.queue_input(Some(Part::Fencer), node, client, delay, message);
-            }
+            self.send_to_client(node, client, request.is_some(), Rc::new(message.clone()));
         }
     }
 }

@@ -2,6 +2,7 @@
 
 mod attributes;
 mod cib;
+mod connections;
 mod controller;
 mod executor;
 mod fencer;
@@ -11,36 +12,24 @@ mod remote;
 mod scheduler;
 
 pub(crate) use attributes::Attributes;
-pub(crate) use cib::Cib;
+pub(crate) use connections::Connection;
 pub(crate) use controller::Controller;
 pub(crate) use executor::Executor;
 pub(crate) use fencer::Fencer;
 
 use crate::{
     Cluster,
+    corosync::Delivery,
     events::{Event, Input, Segment},
     part::Part,
 };
-use core_messages::{
-    cib::{CibError, call_of, output_of, rc_of},
-    exit,
-};
+use core_messages::exit;
 use core_pacemaker_daemon::launcher::ProcessExit;
 use core_peers::Host;
-use core_xml::Document;
 use std::time::Duration;
 
 /// Delay after which a daemon that needs others tries again to start.
 const RETRY: (u64, u64) = (50, 100);
-
-/// Returns the call id of a CIB manager's reply, with the output or the error code. `None` if there is no call id.
-fn parse_cib_reply(message: &Document) -> Option<(i32, Result<Option<Document>, i32>)> {
-    let result = match rc_of(message) {
-        Some(0) => Ok(output_of(message)),
-        rc => Err(rc.unwrap_or(CibError::NoMessage.rc())),
-    };
-    Some((call_of(message)?, result))
-}
 
 impl Cluster {
     /// Returns the node ids and names of the nodes with these indexes.
@@ -113,12 +102,10 @@ impl Cluster {
         let own = &mut self.nodes[node];
         let (was_running, mut links) = (own.is_running(part), Vec::new());
         let was_early = part == Part::Controller && own.early_inputs.is_some();
-        let clients: Vec<Part> = match (part, &own.cib, &own.fencer) {
-            (Part::Cib, Some(cib), _) => cib.clients.values().copied().collect(),
-            (Part::Fencer, _, Some(fencer)) => fencer.clients.values().copied().collect(),
-            (Part::Executor | Part::Scheduler, ..) if was_running => vec![Part::Controller],
-            _ => Vec::new(),
-        };
+        let served = own.connections.values().filter(|connection| connection.daemon == part);
+        let mut clients: Vec<Part> = served.map(|connection| connection.client).collect();
+        let used = own.connections.iter().filter(|(_, connection)| connection.client == part);
+        let used: Vec<_> = used.map(|(id, _)| *id).collect();
         match part {
             Part::Executor => {
                 links.extend(own.executor.iter().flat_map(|executor| &executor.links).copied());
@@ -127,6 +114,7 @@ impl Cluster {
                 self.observer.record_executor_loss(node, own.resources.keys().copied().chain(changing));
             }
             Part::Controller => self.close_links(node),
+            Part::Scheduler if was_running => clients.push(Part::Controller),
             _ => {}
         }
         self.nodes[node].end(part);
@@ -134,7 +122,7 @@ impl Cluster {
             let deliveries = self.network.leave(node, part);
             self.queue_deliveries(deliveries);
         }
-        self.disconnect(node, part);
+        used.into_iter().for_each(|id| self.close_connection(node, id));
         for client in clients {
             self.queue_input(Some(part), node, client, Duration::ZERO, Input::Lost(part));
         }
@@ -156,30 +144,7 @@ impl Cluster {
         }
     }
 
-    /// Removes a daemon from the clients of the others.
-    fn disconnect(&mut self, node: usize, part: Part) {
-        let own = &mut self.nodes[node];
-        if let Some(cib) = &mut own.cib {
-            let gone: Vec<_> = cib.clients.iter().filter(|(_, client)| **client == part).map(|(id, _)| *id).collect();
-            gone.into_iter().for_each(|id| cib.remove_client(id));
-        }
-        if let Some(fencer) = &mut own.fencer {
-            let gone: Vec<_> =
-                fencer.clients.iter().filter(|(_, client)| **client == part).map(|(id, _)| *id).collect();
-            for id in gone {
-                fencer.clients.remove(&id);
-                fencer.machine.disconnect(id);
-            }
-        }
-        if part == Part::Controller {
-            let client = own.executor.as_mut().and_then(|executor| executor.controller.take());
-            if let Some(client) = client {
-                self.dispatch_input(node, Part::Executor, Input::Disconnect(client));
-            }
-        }
-    }
-
-    /// Passes an input to the daemon `part`. Drops the tick of a timer that has been replaced. A frozen daemon gets it later.
+    /// Passes an input to the daemon `part`. A frozen daemon gets it later. Drops replaced timers and messages for other nodes.
     pub(crate) fn dispatch_input(&mut self, node: usize, part: Part, input: Input) {
         match (&mut self.nodes[node].early_inputs, part, &input) {
             (Some(_), Part::Controller, Input::CorosyncLost) => return self.exit_daemon(node, part, exit::DISCONNECT),
@@ -199,9 +164,13 @@ impl Cluster {
             }
             *timer = None;
         }
+        if let Input::Reply(_, id, _) = input {
+            self.resume_requests(node, id);
+        }
         match (part, &input) {
             (_, Input::CorosyncLost) => self.exit_daemon(node, part, exit::DISCONNECT),
             (Part::Fencer | Part::Controller, Input::Lost(Part::Cib)) => self.exit_daemon(node, part, exit::ERROR),
+            (_, Input::Corosync(Delivery::Message(_, message))) if !message.is_for(&self.nodes[node].name) => {}
             (Part::Launcher, _) => self.handle_launcher_input(node, input),
             (Part::Controller, _) => self.handle_controller_input(node, input),
             (Part::Executor, Input::Stop) if self.nodes[node].is_remote() => self.handle_executor_input(node, input),
@@ -211,10 +180,13 @@ impl Cluster {
             (Part::Executor, _) => self.handle_executor_input(node, input),
             (Part::Attributes, _) => self.handle_attributes_input(node, input),
             (Part::Scheduler, _) => self.handle_scheduler_input(node, input),
-            (Part::Tools, Input::Message(Part::Cib, ..)) => {
-                self.nodes[node].cib.iter_mut().for_each(|cib| cib.open_calls = cib.open_calls.saturating_sub(1));
+            (Part::Tools, Input::Reply(daemon, id, reply)) => {
+                if *daemon == Part::Fencer {
+                    self.nodes[node].fence_results.insert(*id, reply.clone());
+                }
+                self.close_connection(node, *id);
             }
-            (Part::Tools, _) => self.record_fence_result(node, &input),
+            (Part::Tools, _) => {}
         }
     }
 

@@ -5,17 +5,9 @@ use crate::{
     events::{Event, Input},
     part::Part,
 };
-use core_ipc::{ClientId, EventQueue, Flushed, Sent, TEXT_MAX, decode};
+use core_ipc::{ClientId, Flushed, Sent, TEXT_MAX, decode};
 use core_xml::{Document, Limits};
 use std::{rc::Rc, time::Duration};
-
-/// The events that wait for a client.
-#[derive(Clone, Default)]
-pub(crate) struct Reader {
-    queue: EventQueue,
-    /// Whether it is still working on an event, or a retry is due.
-    is_busy: bool,
-}
 
 /// Returns the XML of an encoded IPC message. Panics if the message is invalid.
 pub(super) fn decode_message(bytes: &[u8]) -> Rc<Document> {
@@ -31,10 +23,9 @@ impl Cluster {
 
     /// Queues an event for a slow client.
     pub(super) fn queue_for_reader(&mut self, node: usize, client: ClientId, event: Rc<[u8]>) {
-        let Some(cib) = self.nodes[node].cib.as_mut().filter(|cib| cib.clients.contains_key(&client)) else { return };
-        let reader = cib.readers.entry(client).or_default();
-        reader.queue.push(event);
-        if !reader.is_busy {
+        let Some(connection) = self.nodes[node].connections.get_mut(&client) else { return };
+        connection.unread.push(event);
+        if !connection.is_reading {
             self.continue_reading(node, client);
         }
     }
@@ -43,11 +34,11 @@ impl Cluster {
     pub(crate) fn continue_reading(&mut self, node: usize, client: ClientId) {
         let (now, read_time) = (self.queue.now, self.read_time().unwrap_or_default());
         let own = &mut self.nodes[node];
-        let Some(cib) = &mut own.cib else { return };
-        let Some((&part, reader)) = cib.clients.get(&client).zip(cib.readers.get_mut(&client)) else { return };
+        let Some(connection) = own.connections.get_mut(&client) else { return };
+        let part = connection.client;
 
         let mut taken = None;
-        let flushed = reader.queue.flush(now, |event| {
+        let flushed = connection.unread.flush(now, |event| {
             if taken.is_some() || own.frozen.contains_key(&part) {
                 return Sent::Full;
             }
@@ -56,7 +47,7 @@ impl Cluster {
         });
         let delay = match flushed {
             Flushed::Evict(_) => {
-                cib.remove_client(client);
+                self.close_connection(node, client);
                 self.trace(&format!("the CIB manager of {} evicts {part:?}", self.nodes[node].name));
                 return self.queue_input(Some(Part::Cib), node, part, Duration::ZERO, Input::Lost(Part::Cib));
             }
@@ -65,12 +56,12 @@ impl Cluster {
             Flushed::Done => None,
         };
 
-        reader.is_busy = delay.is_some();
+        connection.is_reading = delay.is_some();
         if let Some(delay) = delay {
             self.queue.add(delay, Event::Read(node, client));
         }
         if let Some(event) = taken {
-            self.queue_input(Some(Part::Cib), node, part, Duration::ZERO, Input::Message(Part::Cib, false, event));
+            self.queue_input(Some(Part::Cib), node, part, Duration::ZERO, Input::Message(Part::Cib, event));
         }
     }
 }

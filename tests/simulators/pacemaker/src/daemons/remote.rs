@@ -4,15 +4,16 @@
 
 use crate::{
     Cluster,
-    events::{Event, Input, Segment},
+    events::{ClientRequest, Event, Input, Segment},
     part::Part,
 };
 use core_controller::{ConnectFailure, RemoteAction};
-use core_ipc::{ClientId, Flags};
+use core_ipc::ClientId;
 use core_messages::executor::Command;
-use core_xml::Document;
+use pacemaker_client::{CallId, session::Session as _};
+use pacemaker_controld::{Input as SessionInput, RemoteSession};
 use scenario::Host;
-use std::{collections::BTreeMap, rc::Rc, time::Duration};
+use std::{rc::Rc, time::Duration};
 
 /// Time for the way between two hosts in milliseconds.
 const WAY: (u64, u64) = (0, 2);
@@ -27,10 +28,9 @@ pub(crate) struct Link {
     client: ClientId,
     /// The life of that executor.
     life: u64,
-    is_open: bool,
-    last_id: i32,
-    /// Requests without a reply, with the controller's numbers.
-    unanswered: BTreeMap<i32, u32>,
+    session: RemoteSession,
+    /// The registration, until it has its reply.
+    registration: Option<CallId>,
 }
 
 /// Returns the index of the remote node with a name.
@@ -42,7 +42,7 @@ impl Cluster {
     /// Returns whether a controller has yet to notice that the other end of a connection is gone.
     pub(crate) fn has_dead_link(&self) -> bool {
         let mut links = self.members().iter().filter_map(|node| node.controller.as_ref()).flat_map(|own| &own.links);
-        links.any(|(remote, link)| link.is_open && link.life != self.nodes[*remote].life(Part::Executor))
+        links.any(|(remote, link)| link.registration.is_none() && link.life != self.nodes[*remote].life(Part::Executor))
     }
 
     /// Returns a controller's connection to a remote node.
@@ -99,18 +99,19 @@ impl Cluster {
             self.close_link(node, remote);
         }
         if let (RemoteAction::Send(message), Some(link)) = (action, self.link(node, remote)) {
-            link.last_id += 1;
-            let request = Input::Request(link.client, link.last_id, Flags::empty(), Rc::new(message.clone()));
-            return self.send_on_link(node, remote, request);
+            let request = ClientRequest::post(link.client, link.session.relay(message.clone()));
+            return self.send_on_link(node, remote, Input::Request(request));
         }
-        let RemoteAction::Connect { timeout, tcp_timeout, .. } = action else { return };
+        let RemoteAction::Connect { address, port, timeout, tcp_timeout } = action else { return };
         let (client, life) = (self.nodes[remote].new_client_id(), self.nodes[remote].life(Part::Executor));
+        let mut session = RemoteSession::new(Host(remote).name(), address, *port, self.nodes[node].release);
+        let request = session.register();
         let Some(own) = &mut self.nodes[node].controller else { return };
-        own.links.insert(remote, Link { client, life, is_open: false, last_id: 1, unanswered: BTreeMap::new() });
+        own.links.insert(remote, Link { client, life, session, registration: Some(request.call) });
         let timeout = (*timeout).min(*tcp_timeout).max(Duration::from_millis(1));
         let failure = Input::Remote(remote, client, Segment::Timeout);
         self.queue.add(timeout, Event::Input(node, Part::Controller, self.nodes[node].life(Part::Controller), failure));
-        self.send_on_link(node, remote, Input::Connect(client));
+        self.send_on_link(node, remote, Input::Connect(ClientRequest::post(client, request)));
     }
 
     /// Tells a controller whether a remote node listens. A host that it cannot reach gives no answer before the `timeout`.
@@ -157,46 +158,38 @@ impl Cluster {
 
     /// Sends a controller's request to a remote executor. Without a connection, it fails at once.
     pub(super) fn execute_remotely(&mut self, node: usize, remote: usize, number: u32, command: &Command) {
-        let Some(link) = self.link(node, remote) else {
-            return self.drive_controller(node, |machine, now| machine.handle_executor_reply(number, None, now));
-        };
-        link.last_id += 1;
-        link.unanswered.insert(link.last_id, number);
-        let message: Rc<Document> = Rc::new(command.document(&link.client.0.to_string()));
-        let request = Input::Request(link.client, link.last_id, Flags::CLIENT_RESPONSE, message);
-        self.send_on_link(node, remote, request);
+        let post = |link: &mut Link| Some(ClientRequest::post(link.client, link.session.post(number, command)?));
+        match self.link(node, remote).and_then(post) {
+            Some(request) => self.send_on_link(node, remote, Input::Request(request)),
+            None => self.pass_to_controller(node, [SessionInput::ExecutorReply(number, None)]),
+        }
     }
 
     /// Passes what has happened on a connection to its controller.
     pub(super) fn handle_segment(&mut self, node: usize, remote: usize, client: ClientId, segment: Segment) {
-        let name = Host(remote).name();
+        let (name, instant) = (Host(remote).name(), self.instant());
         let Some(link) = self.link(node, remote).filter(|link| link.client == client) else { return };
-        match segment {
-            Segment::Reply(..) if !link.is_open => {
-                link.is_open = true;
-                self.drive_controller(node, |machine, now| machine.handle_remote_connected(name, Ok(()), now));
+        let inputs = match (segment, link.registration) {
+            (Segment::Message(message), Some(call)) if link.session.is_reply(call, &message) => {
+                link.registration = None;
+                let greeting = link.session.read_welcome(&message).expect("a welcome");
+                vec![SessionInput::RemoteConnected(name.to_owned(), Ok(greeting))]
             }
-            Segment::Reply(id, message) => {
-                let Some(number) = link.unanswered.remove(&id) else { return };
-                self.drive_controller(node, |machine, now| machine.handle_executor_reply(number, Some(&message), now));
+            (Segment::Message(message), _) => {
+                Vec::from_iter(link.session.handle_message(Rc::unwrap_or_clone(message), instant))
             }
-            Segment::Event(message) => {
-                self.drive_controller(node, |machine, now| machine.handle_executor_event(Some(name), &message, now));
-            }
-            Segment::Closed | Segment::Timeout if !link.is_open => {
+            (Segment::Closed | Segment::Timeout, Some(_)) => {
                 self.close_link(node, remote);
                 let failure = ConnectFailure { reason: "no answer".to_owned(), is_final: false };
-                self.drive_controller(node, |machine, now| machine.handle_remote_connected(name, Err(failure), now));
+                vec![SessionInput::RemoteConnected(name.to_owned(), Err(failure))]
             }
-            Segment::Timeout => {}
-            Segment::Closed => {
-                let unanswered = std::mem::take(&mut link.unanswered);
+            (Segment::Timeout, None) => return,
+            (Segment::Closed, None) => {
+                let inputs = link.session.close();
                 self.close_link(node, remote);
-                for number in unanswered.into_values() {
-                    self.drive_controller(node, |machine, now| machine.handle_executor_reply(number, None, now));
-                }
-                self.drive_controller(node, |machine, now| machine.handle_remote_lost(name, now));
+                inputs
             }
-        }
+        };
+        self.pass_to_controller(node, inputs);
     }
 }

@@ -288,7 +288,7 @@ impl Cluster {
                     return;
                 }
                 let from = self.nodes[from].name.clone();
-                if message.to.as_ref().is_none_or(|to| *to == self.nodes[node].name) {
+                if message.is_for(&self.nodes[node].name) {
                     self.drive_fencer(node, |fencer, now| fencer.receive_from_peer(&from, &message.content, now));
                 }
             }

@@ -51,7 +51,7 @@ pub enum Incoming {
     Unknown(Option<String>),
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 enum State {
     New,
     /// The executor has assigned this client id.
@@ -82,7 +82,7 @@ enum State {
 /// assert!(matches!(incoming, Some(Incoming::Event(Event::NewClient(_)))));
 /// # Ok::<(), pacemaker_client::executor::Error>(())
 /// ```
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Session {
     settings: Settings,
     is_remote: bool,

@@ -8,7 +8,7 @@ use crate::{
     fencing::{join_after_fencing, record_overtaken_fencing},
     graph::Graph,
     history::Histories,
-    interface::{ConnectFailure, Greeting},
+    interface::{ConnectFailure, FencerPurpose, Greeting, NoResult},
     join::{handle_replaced, handle_stored_history, time_out_offer, write_start_state},
     leadership::{join_again, step_down},
     load::Load,
@@ -30,6 +30,7 @@ use core_messages::{
     controller::{part, task},
     executor::{Event, Operation as ExecutorOperation, is_relayed},
     exit,
+    fencer::{Details, Event as Topic, FenceResult},
 };
 use core_peers::Host;
 use core_types::{Level, Now};
@@ -262,15 +263,22 @@ impl Controller {
         self.handle_step(now, |parts, context| parts.fencing.handle_fencer_connected(&parts.remotes, context));
     }
 
-    /// Handles the loss of the fencer: the requests that it had have failed.
+    /// Handles the loss of the fencer. [`Controller::handle_fencer_result`] follows for each request that it had.
     pub fn handle_fencer_lost(&mut self, now: Now) {
-        self.handle_step(now, |parts, context| parts.fencing.handle_fencer_lost(context));
+        self.handle_step(now, |parts, _| parts.fencing.handle_fencer_lost());
     }
 
-    /// Handles a message of the fencer: a result, a longer timeout or a notification.
-    pub fn handle_fencer_message(&mut self, message: core_messages::fencer::Notification, now: Now) {
+    /// Handles the end of an [`crate::Action::Fencer`].
+    pub fn handle_fencer_result(&mut self, purpose: FencerPurpose, result: Result<FenceResult, NoResult>, now: Now) {
         self.handle_step(now, |parts, context| {
-            parts.fencing.handle_fencer_message(message, &parts.leadership, &parts.remotes, context);
+            parts.fencing.handle_fencer_result(purpose, result, &parts.remotes, context);
+        });
+    }
+
+    /// Handles a notification of the fencer.
+    pub fn handle_fencer_notification(&mut self, topic: Topic, details: &Details, now: Now) {
+        self.handle_step(now, |parts, context| {
+            parts.fencing.handle_fencer_notification(topic, details, &parts.leadership, context);
         });
     }
 

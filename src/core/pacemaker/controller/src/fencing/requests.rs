@@ -1,17 +1,18 @@
 //! The connection to the fencer, and the DC's requests to fence nodes.
 //!
-//! A request waits for the connection. Every request ends with a result or a timeout.
+//! A request waits for the connection, but not for ever. Once it is sent, the daemon's session with the fencer ends it: with a
+//! result, a timeout or the connection.
 
 use super::{
     results::{look_for_own_fencing, record_fenced},
-    state::{Fencing, Open, Phase, Purpose},
+    state::{Fencing, Open, Phase},
     watchdog::handle_watchdog_nodes,
 };
 use crate::{
     context::Context,
     decision::{Decision, JoinDecision, Next},
     graph::FencingOrder,
-    interface::Action,
+    interface::{Action, FencerPurpose, NoResult},
     leadership::Leadership,
     peers::Progress,
     remote::Remotes,
@@ -21,16 +22,14 @@ use core_agents::{ExecStatus, Outcome};
 use core_cib_model::values::NodeName;
 use core_messages::{
     attributes::{ALL_DIGESTS_ATTRIBUTE, SECURE_DIGESTS_ATTRIBUTE, UNFENCED_ATTRIBUTE},
-    fencer::{Call, Event, FenceResult, Notification, Options, Request, code},
+    fencer::{Call, Details, Event, FenceResult, Options, Request, code},
 };
 use core_scheduler_base::graph::Action as GraphAction;
 use core_types::Level;
 use std::time::Duration;
 
-/// Call ids up to this one belong to the daemon's registration.
-const RESERVED_CALLS: i32 = 100;
-/// Time that the fencer gets for its answer, in addition to the timeout of the fencing.
-const ANSWER_GRACE: Duration = Duration::from_secs(60);
+/// Time for which a request waits for a connection, in addition to the timeout of the fencing.
+const CONNECTION_GRACE: Duration = Duration::from_secs(60);
 /// Delay before the fencers exchange their histories after the connection to a new fencer.
 const FIRST_HISTORY_DELAY: Duration = Duration::from_secs(30);
 /// Timeout of requests that fence no node.
@@ -49,66 +48,53 @@ impl Fencing {
         numbers.into_iter().for_each(|number| self.send_request(number, context));
     }
 
-    /// Handles the loss of the fencer: the requests that it had have failed.
-    pub(crate) fn handle_fencer_lost(&mut self, context: &mut Context) {
+    /// Handles the loss of the fencer: further requests wait for the next one.
+    pub(crate) fn handle_fencer_lost(&mut self) {
         self.has_lost_fencer = true;
-        let requests = &mut self.requests;
-        requests.is_connected = false;
-        requests.calls.clear();
-        let sent = requests.open.iter().filter(|(_, open)| open.phase != Phase::Unsent);
-        let sent: Vec<u32> = sent.map(|(number, _)| *number).collect();
-        let lost = Outcome::new(code::ERROR, ExecStatus::NotConnected).into();
-        sent.into_iter().for_each(|number| self.end_request(number, &lost, context));
+        self.requests.is_connected = false;
     }
 
-    /// Handles a message of the fencer: a result, a longer timeout or a notification.
-    pub(crate) fn handle_fencer_message(
+    /// Handles the end of a request that was sent.
+    pub(crate) fn handle_fencer_result(
         &mut self,
-        message: Notification,
-        leadership: &Leadership,
+        purpose: FencerPurpose,
+        result: Result<FenceResult, NoResult>,
         remotes: &Remotes,
         context: &mut Context,
     ) {
-        match message {
-            Notification::Result(call, result) => match self.requests.calls.remove(&call) {
-                Some(Purpose::Fence(number)) => self.end_request(number, &result, context),
-                Some(Purpose::Watchdog) => handle_watchdog_nodes(&result, remotes, context),
-                None => {}
-            },
-            Notification::Timeout(call, timeout) => {
-                if let Some(Purpose::Fence(number)) = self.requests.calls.get(&call).copied() {
-                    start_result_timer(number, timeout, context);
-                }
-            }
-            Notification::Event(name, details) => match Event::named(&name) {
-                Some(Event::Fence) => self.handle_fencing_notification(&details, leadership, context),
-                Some(Event::HistorySynchronized) => context.stop_timer(Timer::Fencing(FencingTimer::History)),
-                _ => {}
-            },
+        let result = result.unwrap_or_else(failure_for);
+        match purpose {
+            FencerPurpose::Fence(number) => self.end_request(number, &result, context),
+            FencerPurpose::Watchdog => handle_watchdog_nodes(&result, remotes, context),
         }
     }
 
-    /// Sends a request to the fencer, if there is a connection. Without a `purpose`, its answer is ignored.
-    fn call_fencer(&mut self, purpose: Option<Purpose>, call: Call, context: &mut Context) {
-        let requests = &mut self.requests;
-        if requests.is_connected {
-            let id = requests.last_call.checked_add(1).unwrap_or(0).max(RESERVED_CALLS + 1);
-            requests.last_call = id;
-            requests.calls.retain(|_, earlier| Some(*earlier) != purpose);
-            requests.calls.extend(purpose.map(|purpose| (id, purpose)));
-            context.add_action(Action::Fencer(id, call));
-        }
-    }
-
-    /// Sends a request that fences no node.
-    pub(super) fn query_fencer(
+    /// Handles a notification of the fencer.
+    pub(crate) fn handle_fencer_notification(
         &mut self,
-        purpose: Option<Purpose>,
+        topic: Event,
+        details: &Details,
+        leadership: &Leadership,
+        context: &mut Context,
+    ) {
+        match topic {
+            Event::Fence => self.handle_fencing_notification(details, leadership, context),
+            Event::HistorySynchronized => context.stop_timer(Timer::Fencing(FencingTimer::History)),
+            _ => {}
+        }
+    }
+
+    /// Sends a request that fences no node, if there is a connection. Without a `purpose`, its answer is ignored.
+    pub(super) fn query_fencer(
+        &self,
+        purpose: Option<FencerPurpose>,
         request: Request,
         options: Options,
         context: &mut Context,
     ) {
-        self.call_fencer(purpose, Call::new(request, options, QUERY_TIMEOUT), context);
+        if self.requests.is_connected {
+            context.add_action(Action::Fencer(purpose, Call::new(request, options, QUERY_TIMEOUT)));
+        }
     }
 
     /// Begins a fencing action of the transition. An incomplete action fails and aborts the transition.
@@ -124,7 +110,7 @@ impl Fencing {
         requests.last_request = requests.last_request.wrapping_add(1);
         let number = requests.last_request;
         requests.open.insert(number, Open { action, order, phase: Phase::Unsent, is_outdated: false });
-        start_result_timer(number, timeout, context);
+        context.start_timer(Timer::Fencing(FencingTimer::Connection(number)), timeout + CONNECTION_GRACE);
         self.send_request(number, context);
     }
 
@@ -144,16 +130,14 @@ impl Fencing {
         let is_alone = context.peers.count(Progress::Confirmed) == 1;
         let options = if is_alone { Options::ALLOW_SELF } else { Options::empty() };
         let call = Call::new(Request::fence(target, &action, delay), options, timeout);
-        start_result_timer(number, timeout + delay.requested(), context);
-        self.call_fencer(Some(Purpose::Fence(number)), call, context);
+        context.stop_timer(Timer::Fencing(FencingTimer::Connection(number)));
+        context.add_action(Action::Fencer(Some(FencerPurpose::Fence(number)), call));
     }
 
-    /// Removes a request with its calls and timers.
+    /// Removes a request with its timer.
     fn remove_request(&mut self, number: u32, context: &mut Context) -> Option<Open> {
-        context.stop_timer(Timer::Fencing(FencingTimer::Result(number)));
-        let requests = &mut self.requests;
-        requests.calls.retain(|_, purpose| *purpose != Purpose::Fence(number));
-        requests.open.remove(&number)
+        context.stop_timer(Timer::Fencing(FencingTimer::Connection(number)));
+        self.requests.open.remove(&number)
     }
 
     /// Marks the requests for a node as outdated, because its controller has left or joined the group.
@@ -248,11 +232,7 @@ impl Fencing {
     /// Carries out what an expired timer stands for; see [`FencingTimer`].
     pub(crate) fn handle_fencing_timer(&mut self, timer: FencingTimer, remotes: &Remotes, context: &mut Context) {
         match timer {
-            FencingTimer::Result(number) => {
-                let outcome =
-                    Outcome::with_reason(code::ERROR, ExecStatus::Timeout, "The fencer did not answer in time");
-                self.end_request(number, &outcome.into(), context);
-            }
+            FencingTimer::Connection(number) => self.end_request(number, &failure_for(NoResult::TimedOut), context),
             FencingTimer::History => {
                 self.query_fencer(None, Request::History { target: None }, Options::BROADCAST, context);
             }
@@ -266,9 +246,15 @@ impl Fencing {
     }
 }
 
-/// Gives the fencer a time for a request, and [`ANSWER_GRACE`].
-fn start_result_timer(number: u32, timeout: Duration, context: &mut Context) {
-    context.start_timer(Timer::Fencing(FencingTimer::Result(number)), timeout + ANSWER_GRACE);
+/// Returns the failure that stands for a missing result.
+fn failure_for(reason: NoResult) -> FenceResult {
+    let outcome = match reason {
+        NoResult::TimedOut => {
+            Outcome::with_reason(code::ERROR, ExecStatus::Timeout, "The fencer did not answer in time")
+        }
+        NoResult::Disconnected => Outcome::new(code::ERROR, ExecStatus::NotConnected),
+    };
+    outcome.into()
 }
 
 /// Sets the node attributes with the time of an unfencing and with the digests of the devices' parameters.

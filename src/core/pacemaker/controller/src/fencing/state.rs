@@ -32,14 +32,12 @@ pub(super) struct Open {
     pub(super) is_outdated: bool,
 }
 
-/// The open requests and calls.
+/// The open requests.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Requests {
     pub(super) is_connected: bool,
     pub(super) last_request: u32,
     pub(super) open: BTreeMap<u32, Open>,
-    pub(super) last_call: i32,
-    pub(super) calls: BTreeMap<i32, Purpose>,
     /// Names in lower case of the nodes whose fencing was recorded, and whose notification has not arrived yet.
     pub(super) recorded: BTreeSet<String>,
 }
@@ -52,15 +50,6 @@ impl Requests {
             |open: &Open| open.phase == Phase::Sent && !open.order.is_unfencing() && open.order.target == target;
         self.recorded.remove(&target.to_ascii_lowercase()) || self.open.values().any(is_meant)
     }
-}
-
-/// Why the fencer was called.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Purpose {
-    /// To fence a node for the request with this number.
-    Fence(u32),
-    /// To learn which nodes fence themselves.
-    Watchdog,
 }
 
 /// What a controller knows about fencing.

@@ -6,10 +6,11 @@
 //!
 //! A node that fails the check exits, and its resources run on. That is only safe if no member stays to start them elsewhere.
 
-use super::state::{Fencing, Purpose};
+use super::state::Fencing;
 use crate::{
     context::Context,
     decision::{Decision, RemoteDecision},
+    interface::FencerPurpose,
     message::Message,
     remote::Remotes,
     timers::{FencingTimer, Timer},
@@ -74,7 +75,7 @@ impl Fencing {
             return;
         }
         let request = Request::execute(DEVICE, &FenceAction::List);
-        self.query_fencer(Some(Purpose::Watchdog), request, Options::empty(), context);
+        self.query_fencer(Some(FencerPurpose::Watchdog), request, Options::empty(), context);
         let interval = self.watchdog_interval;
         self.watchdog_interval = (interval * 2).min(INTERVAL_MAX);
         context.start_timer(Timer::Fencing(FencingTimer::Watchdog), interval);

@@ -5,8 +5,8 @@ use crate::{
     remote::on_connection,
 };
 use core_agents::{ExecStatus, Outcome};
-use core_controller::{Controller, State};
-use core_messages::fencer::{FenceResult, Notification, Options};
+use core_controller::{Controller, NoResult, State};
+use core_messages::fencer::{FenceResult, Options};
 
 /// Returns the action of a transition that reboots node 3, or unfences it with `on`.
 pub(crate) fn fencing(action: &str) -> String {
@@ -47,18 +47,25 @@ fn a_waiting_request_is_dropped_when_the_quorum_is_lost() {
 }
 
 #[test]
-fn a_request_without_an_answer_fails_after_the_time_that_the_fencer_names() {
-    let mut cluster = without_node_3();
-    cluster.run(&[fencing("reboot")]);
-    let longer = Notification::Timeout(cluster.fencer_calls.last().unwrap().1, std::time::Duration::from_secs(200));
-    cluster.with(1, |controller, now| controller.handle_fencer_message(longer, now));
-    cluster.pass_seconds(259);
-    assert_eq!(cluster.state(1), State::Running);
-    cluster.pass_seconds(1);
-    assert!(cluster.is_unclean(3));
-    // the fencer may still succeed
-    cluster.report_fencing("n3", "controller", true, false);
-    assert!(!cluster.is_unclean(3));
+fn a_request_that_was_sent_fails_when_the_session_gives_it_up() {
+    for (reason, text) in [
+        (NoResult::TimedOut, "The fencer did not answer in time"),
+        (NoResult::Disconnected, "Internal communication failure"),
+    ] {
+        let mut cluster = without_node_3();
+        cluster.run(&[fencing("reboot")]);
+        cluster.pass_seconds(259);
+        assert_eq!(cluster.state(1), State::Running);
+
+        cluster.fencer_calls.retain(|(_, purpose, _)| purpose.is_some());
+        cluster.end_fencer_call(1, Err(reason));
+        assert!(cluster.has_logged(&format!("Fence operation 1 for n3 failed: {text}")));
+        assert!(cluster.is_unclean(3));
+
+        // the fencer may still succeed
+        cluster.report_fencing("n3", "controller", true, false);
+        assert!(!cluster.is_unclean(3));
+    }
 }
 
 #[test]

@@ -3,7 +3,8 @@
 use super::{ALL, Cluster};
 use core_agents::{ExecStatus, Outcome};
 use core_cib_model::values::{FenceAction, NodeName};
-use core_messages::fencer::{self, FenceResult, Fencing, Notification, Report, Request};
+use core_controller::NoResult;
+use core_messages::fencer::{self, Event, FenceResult, Fencing, Notification, Report, Request};
 
 impl Cluster {
     /// Returns the targets of the requests to fence a node so far.
@@ -17,9 +18,15 @@ impl Cluster {
 
     /// Answers a node's last call to its fencer.
     pub(crate) fn answer_fencer_call(&mut self, node: u32, result: &FenceResult) {
-        let (_, id, call) = self.fencer_calls.iter().rfind(|(caller, ..)| *caller == node).expect("a call");
-        let reply = Notification::of(&fencer::reply_to(&call.document("", *id), result)).expect("a result");
-        self.with(node, |controller, now| controller.handle_fencer_message(reply, now));
+        self.end_fencer_call(node, Ok(result.clone()));
+    }
+
+    /// Ends a node's last call to its fencer.
+    pub(crate) fn end_fencer_call(&mut self, node: u32, result: Result<FenceResult, NoResult>) {
+        let (_, purpose, _) = self.fencer_calls.iter().rfind(|(caller, ..)| *caller == node).expect("a call");
+        if let Some(purpose) = *purpose {
+            self.with(node, |controller, now| controller.handle_fencer_result(purpose, result, now));
+        }
         self.run_until_idle();
     }
 
@@ -45,8 +52,8 @@ impl Cluster {
             if let Some(duration) = self.fencing_duration {
                 fencer::set_duration(&mut notification, duration);
             }
-            let notification = Notification::of(&notification).expect("a notification");
-            self.with(node, |controller, now| controller.handle_fencer_message(notification, now));
+            let Some(Notification::Event(_, details)) = Notification::of(&notification) else { panic!("no event") };
+            self.with(node, |controller, now| controller.handle_fencer_notification(Event::Fence, &details, now));
         }
         self.run_until_idle();
     }

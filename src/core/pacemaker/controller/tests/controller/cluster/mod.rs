@@ -6,7 +6,7 @@ mod fencer;
 
 use core_cib::Cib;
 use core_cib_model::values::DateTime;
-use core_controller::{Action, Agent, Alert, Controller, Now, RemoteAction, Settings, State};
+use core_controller::{Action, Agent, Alert, Controller, FencerPurpose, Now, RemoteAction, Settings, State};
 use core_messages::{
     attributes::{Task, changes_in},
     cib::{self as messages, CallOptions, CibError, Command, Operation},
@@ -65,8 +65,8 @@ pub(crate) struct Cluster {
     /// What agents print as their meta-data; `None` if they do not end.
     pub(crate) metadata: Option<&'static str>,
     pub(crate) executors: Executors,
-    /// All calls to the fencers: the node, the id and the call.
-    pub(crate) fencer_calls: Vec<(u32, i32, Call)>,
+    /// All calls to the fencers: the node, the purpose and the call.
+    pub(crate) fencer_calls: Vec<(u32, Option<FencerPurpose>, Call)>,
     /// The descriptions in all alerts about fencing.
     pub(crate) fencing_alerts: Vec<String>,
     /// The nodes that were reset, in this order.
@@ -277,7 +277,7 @@ impl Cluster {
                     let text = self.metadata;
                     self.with(node, |controller, now| controller.handle_metadata(&agent, text, now));
                 }
-                Action::Fencer(id, call) => self.fencer_calls.push((node, id, call)),
+                Action::Fencer(purpose, call) => self.fencer_calls.push((node, purpose, call)),
                 Action::Alert(Alert::Fencing { description, .. }) => self.fencing_alerts.push(description),
                 Action::Remote(_, RemoteAction::TryPort { port, .. }) => self.ports.push(port),
                 Action::Remote(_, RemoteAction::Connect { port, timeout, .. }) => {
