@@ -17,8 +17,8 @@ const VARIABLE: &str = "SYSTOLE_TRAP";
 const SEEDS: &str = "2000";
 /// The same for degraded networks. Beacons end most backoffs soon, so one that is too long rarely does harm.
 const SICK_SEEDS: &str = "10000";
-/// The first seed on sick networks that can have any scenario.
-const FIRST_SICK_SEED: &str = "10000";
+/// A seed on sick networks that can have any scenario, shortly before the first that reveals that backoff.
+const FIRST_SICK_SEED: &str = "16900";
 /// The folder of the files that the mistakes name.
 const SOURCES: &str = "src/core/pacemaker";
 
