@@ -13,7 +13,7 @@ const TESTS: [(&str, &str); 3] = [
     ("redis", include_str!("../../../src/scripts/cluster-status-tests/redis")),
 ];
 
-/// Returns the service, its timer and the tests.
+/// Returns the service, its timer, the tests, and the schema of the program's JSON.
 pub(crate) fn items(layout: &Layout) -> Vec<Item> {
     let path = layout.with_destdir(&layout.unit_of(NAME));
     let service = layout.fill(include_str!("../../../conf/cluster-status-verify.service.in"));
@@ -23,5 +23,7 @@ pub(crate) fn items(layout: &Layout) -> Vec<Item> {
 
     let directory = layout.with_destdir(&layout.sbindir()).with_file_name("libexec/cluster-status");
     let tests = TESTS.map(|(name, text)| Item::new(directory.join(name), Content::Text(text.to_owned()), 0o755));
-    units.into_iter().chain(tests).collect()
+    let schema = Content::Text(include_str!("../../../conf/cluster-status.schema.json").to_owned());
+    let path = layout.with_destdir(&layout.sbindir()).with_file_name("share/cluster-status/schema.json");
+    units.into_iter().chain(tests).chain([Item::new(path, schema, 0o644)]).collect()
 }

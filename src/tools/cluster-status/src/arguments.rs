@@ -1,7 +1,6 @@
 //! The command line.
 
 use clap::{Parser, Subcommand};
-use core_cib_model::values::DateTime;
 use core_types::paths;
 use std::{net::SocketAddr, path::PathBuf};
 
@@ -35,7 +34,7 @@ pub(crate) struct Arguments {
     /// Address of the metrics. The port is that of ha_cluster_exporter.
     #[arg(long, value_name = "ADDRESS:PORT", default_value = "127.0.0.1:9664")]
     pub(crate) metrics: SocketAddr,
-    /// The folder of the journal.
+    /// The directory of the service's journal, latest check and known defects.
     #[arg(long, global = true, value_name = "FOLDER", default_value = paths::JOURNAL)]
     pub(crate) journal: PathBuf,
 }
@@ -60,7 +59,7 @@ pub(crate) enum Question {
         /// Put this node in standby instead. May be repeated.
         #[arg(long, value_name = "NODE", conflicts_with = "file")]
         standby: Vec<String>,
-        /// Exit with status 1 if there are more disruptions than this.
+        /// Exit with status 1 if there are more disruptions than this. If a service would stay down, it is 2 in any case.
         #[arg(long, value_name = "N")]
         max_disruptions: Option<usize>,
         /// A CIB to compare with instead of the running cluster.
@@ -121,8 +120,7 @@ pub(crate) fn parse_time(text: &str) -> Result<i64, String> {
         _ => text.to_owned(),
     };
     let complete = if complete.find(':') == Some(1) { format!("0{complete}") } else { complete };
-    let time = DateTime::parse(&complete, &sys_cib::now());
-    time.map(|time| time.timestamp()).ok_or_else(|| "write it like 03:15 or \"2026-12-24 03:15:00\"".to_owned())
+    crate::text::parse_local(&complete).ok_or_else(|| "write it like 03:15 or \"2026-12-24 03:15:00\"".to_owned())
 }
 
 /// Parses a loopback address. The page has no login, so other hosts must not reach it.

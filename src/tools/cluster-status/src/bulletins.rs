@@ -1,15 +1,13 @@
 //! Exchanges observations with the services on other nodes, through a private node attribute.
-//!
-//! A private attribute never reaches the CIB, so it causes no transition.
 
 use crate::{
-    cibs::{self, ANSWER_TIMEOUT, BUFFER},
+    cibs,
+    daemons::{read_attribute, write_attribute},
     journal,
 };
-use core_messages::attributes::{self, Change, Task, Values};
+use core_messages::attributes::Values;
 use core_secrets::Quoter;
 use std::time::Duration;
-use sys_pacemaker_daemon::Connection;
 use tokio::time::sleep;
 
 /// The name of the attribute.
@@ -19,24 +17,11 @@ const INTERVAL: Duration = Duration::from_secs(4);
 
 /// Publishes this node's bulletin and reads those of its peers, for ever. `local_name` returns the node's name once it is known.
 pub(crate) async fn exchange(journal: &journal::Shared, local_name: impl Fn() -> Option<String>) {
-    loop {
-        if let Some(name) = local_name()
-            && let Ok(daemon) = Connection::connect(attributes::NAME, BUFFER).await
-        {
-            exchange_on(&daemon, journal, &name).await;
-        }
-        sleep(INTERVAL).await;
-    }
-}
-
-/// Exchanges bulletins until a request fails.
-async fn exchange_on(daemon: &Connection, journal: &journal::Shared, local: &str) -> Option<()> {
-    let mut calls = 1..i32::MAX;
     let mut known = Values::new();
-    let mut published = None;
     loop {
-        let reply = daemon.call(calls.next()?, &attributes::query(ATTRIBUTE, None), ANSWER_TIMEOUT).await.ok()?;
-        let values = attributes::values_in(&reply).unwrap_or_default();
+        sleep(INTERVAL).await;
+        let Some(local) = &local_name() else { continue };
+        let Ok(values) = read_attribute(ATTRIBUTE).await else { continue };
         let (own, peers): (Values, Values) = values.into_iter().partition(|(node, _)| node.eq_ignore_ascii_case(local));
 
         for (peer, bulletin) in peers.iter().filter(|value| !known.contains(value)) {
@@ -54,18 +39,9 @@ async fn exchange_on(daemon: &Connection, journal: &journal::Shared, local: &str
         known = peers;
 
         // The daemons drop the values of a node that leaves, even if it only was in another partition.
-        let bulletin = Some(journal.lock().journal.bulletin());
-        if bulletin != published || own.iter().all(|(_, value)| value.is_none()) {
-            let change = Change {
-                task: Some(Task::Update),
-                name: Some(ATTRIBUTE.to_owned()),
-                value: bulletin.clone(),
-                is_private: true,
-                ..Change::default()
-            };
-            daemon.call(calls.next()?, &attributes::update(&[change]), ANSWER_TIMEOUT).await.ok()?;
-            published = bulletin;
+        let bulletin = journal.lock().journal.bulletin();
+        if own.iter().all(|(_, value)| value.as_ref() != Some(&bulletin)) {
+            let _ignored = write_attribute(ATTRIBUTE, &bulletin, local, false).await; // the next round tries again
         }
-        sleep(INTERVAL).await;
     }
 }

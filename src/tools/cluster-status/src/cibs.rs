@@ -1,24 +1,16 @@
 //! Reads CIBs from files and from the CIB manager, in the newest schema.
 
+use crate::daemons::{BUFFER, NAME, ask, silence_of};
 use core_cib::schema::{Acceptance, Schemas};
 use core_cib_model::values::DateTime;
+use core_diagnosis::{Answer, Silence, Source};
 use core_status::Input;
 use core_types::leading_integer;
 use core_xml::{Document, Version};
-use std::{path::Path, time::Duration};
+use pacemaker_client::cib::{AsyncClient, Error, Section, socket};
+use std::path::Path;
 use sys_pacemaker_daemon::Cib;
 use sys_xml::Folder;
-use tokio::time::timeout;
-
-/// Name of the program as a client of pacemaker's daemons.
-pub(crate) const NAME: &str = "cluster-status";
-/// Size of the IPC buffers in bytes. The one for the CIB is larger.
-pub(crate) const BUFFER: usize = 512 << 10;
-/// Time after which a daemon that has not answered counts as hanging.
-pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
-
-pub(crate) const NOT_RUNNING: &str = "Pacemaker does not run on this node, or this user may not ask it";
-pub(crate) const HANGING: &str = "Pacemaker's CIB manager on this node does not answer";
 
 /// Returns the scheduler's input for the host's release, or for the cluster's if that is newer. It plans as the CIB's DC does.
 ///
@@ -46,19 +38,27 @@ pub(crate) fn recorded_input(cib: Document) -> Input {
     input_of(cib, time)
 }
 
-/// Returns the CIB of the running cluster as it is stored. The error is a text for users.
-pub(crate) async fn query() -> Result<Document, String> {
-    let ask = async {
-        let cib = Cib::connect(NAME, BUFFER).await.ok_or(NOT_RUNNING)?;
-        cib.query_all().await.map_err(|code| format!("The CIB manager did not send the CIB (error {code})"))
+/// Returns the CIB of the running cluster as it is stored.
+pub(crate) async fn query() -> Answer<Document> {
+    let talk = async {
+        let whole =
+            async { AsyncClient::connect_with(socket::COMMANDS, BUFFER, NAME).await?.query(Section::All).await };
+        whole.await.map_err(|error| match error {
+            Error::Connection(error) => silence_of(error),
+            other => Silence::Failed(other.to_string()),
+        })
     };
-    timeout(ANSWER_TIMEOUT, ask).await.unwrap_or_else(|_| Err(HANGING.to_owned()))
+    ask(Source::Cib, talk).await
 }
 
-/// Returns why the CIB manager's last write has failed. Whether it answers at all is for [`query`] to find out.
-pub(crate) async fn write_failure() -> Option<String> {
-    let ask = async { Cib::connect(NAME, BUFFER).await?.write_failure().await.ok()? };
-    timeout(ANSWER_TIMEOUT, ask).await.ok()?
+/// Returns why the CIB manager's last write has failed.
+pub(crate) async fn write_failure() -> Answer<Option<String>> {
+    let talk = async {
+        let cib =
+            Cib::connect(NAME, BUFFER).await.ok_or(Silence::Failed("a second connection has failed".to_owned()))?;
+        cib.write_failure().await.map_err(|code| Silence::Failed(format!("error {code}")))
+    };
+    ask(Source::Cib, talk).await
 }
 
 /// Returns the CIB that the CIB manager has last saved. It is empty if there is none, or if this user may not read it.
@@ -93,6 +93,11 @@ impl Upgrader {
         let accepted = self.0.accept(&cib);
         self.0.take_messages();
         if let Ok(Acceptance::Upgraded(upgraded)) = accepted { upgraded } else { cib }
+    }
+
+    /// Returns the scheduler's input for the CIB of the running cluster.
+    pub(crate) fn live_input(&self, cib: Document) -> Input {
+        input_of(self.upgrade(cib), sys_cib::now())
     }
 
     /// Returns a CIB with a configuration and no status. Its schema is the newest one that fits, or else the newest of all.

@@ -1,21 +1,24 @@
-//! Runs `check`, `preview`, `why` and `incidents` in a terminal.
+//! Runs the commands in a terminal.
 
 use crate::{
     arguments::{Arguments, Question},
-    cibs::{self, Upgrader, input_of, recorded_input},
-    corosync, fencer,
+    cibs::{self, Upgrader, recorded_input},
+    corosync,
+    fence_log::{logged_runs, recorded_runs},
     incidents::Listing,
     journal::StoredJournal,
     json, preflight,
-    questions::{self, Checked, Progress},
-    report, surroundings,
+    questions::{self, Checked, Planned},
+    report::{self, Report},
+    surroundings::{self, Cluster},
     terminal::Terminal,
+    text::clock,
     verify,
-    why::{Explanation, Why},
+    why::Why,
 };
-use core_diagnosis::Surroundings;
+use core_diagnosis::{Severity, Surroundings};
+use core_messages::fencer::State;
 use core_status::Input;
-use core_types::paths;
 use std::{
     io::{self, IsTerminal},
     path::Path,
@@ -38,8 +41,12 @@ impl Meter {
         }
     }
 
+    /// Shows how far some work is. Without any work, it clears the line.
     fn show(&mut self, what: &str, done: usize, all: usize) {
-        if !self.is_terminal || Instant::now() < self.next {
+        if all == 0 && std::mem::take(&mut self.is_shown) {
+            sys_os::print_error("\r\u{1b}[K");
+        }
+        if all == 0 || !self.is_terminal || Instant::now() < self.next {
             return;
         }
         sys_os::print_error(format_args!("\r\u{1b}[K{what}: {done} of {all}"));
@@ -50,47 +57,50 @@ impl Meter {
 
 impl Drop for Meter {
     fn drop(&mut self) {
-        if self.is_shown {
-            sys_os::print_error("\r\u{1b}[K");
-        }
+        self.show("", 0, 0);
     }
+}
+
+/// Returns a report of the cluster as it is now.
+pub(crate) async fn report_once(upgrader: &Upgrader, arguments: &Arguments) -> Report {
+    let (Cluster { cib, corosync, survey }, unsaved) =
+        tokio::join!(Cluster::ask(&arguments.journal), cibs::write_failure());
+    let (cib, unsaved) = match cib.and_then(|cib| Ok((upgrader.upgrade(cib), unsaved?))) {
+        Ok(answers) => answers,
+        Err(problem) => return Report::of_problem(&problem, Some(&survey), corosync),
+    };
+
+    let mut runs = Vec::new();
+    let fencing = &survey.surroundings().fencing;
+    if fencing.iter().any(|entry| entry.state == State::Failed) {
+        runs = recorded_runs(&StoredJournal::read(&arguments.journal).journal);
+        runs.extend(logged_runs(fencing, &cib, &corosync::local_name(corosync.as_ref())));
+    }
+    let input = cibs::input_of(cib.clone(), sys_cib::now());
+    let risks = questions::find_risks(input, &survey, &arguments.journal, arguments.json && !arguments.plugin).await;
+    Report::of(cib, sys_cib::now(), &survey, &runs, corosync, unsaved.as_deref()).with_risks(&risks)
 }
 
 /// Returns the cluster in a file, or else the running one, with its surroundings. A file of the running cluster has those of that.
-async fn read_cluster(upgrader: &Upgrader, file: Option<&Path>) -> Result<(Input, Surroundings), String> {
+async fn read_cluster(
+    upgrader: &Upgrader,
+    file: Option<&Path>,
+    journal: &Path,
+) -> Result<(Input, Surroundings), String> {
     let saved = file.map(|path| upgrader.accept(cibs::read(path)?, path)).transpose()?;
-    let (live, corosync) = tokio::join!(cibs::query(), corosync::read());
-    let (input, is_running_here) = match saved {
-        Some(cib) => {
-            let is_same = live.is_ok_and(|live| Surroundings::are_shared(&live, &cib));
-            (recorded_input(cib), is_same)
+    let Cluster { cib: live, survey, .. } = Cluster::ask(journal).await;
+    let (input, mut found) = match saved {
+        Some(cib) if live.as_ref().is_ok_and(|live| Surroundings::are_shared(live, &cib)) => {
+            (recorded_input(cib), surroundings::of_survey(&survey))
         }
-        None => (input_of(upgrader.upgrade(live?), sys_cib::now()), true),
+        Some(cib) => {
+            let accepted = surroundings::read_accepted().map_err(|missing| missing.to_string())?;
+            (recorded_input(cib), Surroundings { accepted, ..Surroundings::default() })
+        }
+        None => (upgrader.live_input(live.map_err(|missing| missing.to_string())?), surroundings::of_survey(&survey)),
     };
-
-    let mut found = Surroundings::default();
-    if is_running_here {
-        found = surroundings::of_cluster(corosync.as_ref(), &Default::default()).await;
-    }
-    found.accepted = surroundings::read_accepted()?;
     surroundings::add_agents(&mut found, &input.cib).await;
     Ok((input, found))
-}
-
-/// Answers `why` with all that this node knows. The daemons are only asked if the journal is not enough.
-async fn ask_node(
-    why: Why,
-    stored: &StoredJournal,
-    upgrader: &Upgrader,
-    progress: Progress<'_>,
-) -> Result<Explanation, String> {
-    if let Some(explanation) = why.answer_from_journal(stored) {
-        return Ok(explanation);
-    }
-    let (cib, corosync, fencing) = tokio::join!(cibs::query(), corosync::read(), fencer::read_history());
-    let name = corosync::local_name(corosync.as_ref());
-    let live = cib.ok().map(|cib| (input_of(upgrader.upgrade(cib), sys_cib::now()), name.as_str()));
-    Why { fencing: fencing.unwrap_or_default(), corosync, ..why }.answer(|| Some(stored), live, progress)
 }
 
 /// Answers a question. Returns the text and the exit status.
@@ -101,47 +111,63 @@ pub(crate) async fn answer(
     terminal: Terminal,
 ) -> Result<(String, u8), String> {
     let (mut meter, is_json) = (Meter::new(), arguments.json);
+    let journal = &arguments.journal;
     let progress = &mut |what: &str, done, all| meter.show(what, done, all);
     match question {
         Question::Check { file } => {
-            let (input, surroundings) = read_cluster(upgrader, file.as_deref()).await?;
+            let (input, surroundings) = read_cluster(upgrader, file.as_deref(), journal).await?;
             let checked = Checked::of(&questions::check(input, &surroundings, "Simulating faults", progress));
             let text = if is_json { json::line(&json::check(&checked)) } else { terminal.check(&checked) };
             Ok((text, checked.severity().code()))
         }
         Question::Verify => {
             let _lock = verify::lock()?;
-            let (input, surroundings) = read_cluster(upgrader, None).await?;
-            let verified = verify::run(input, surroundings).await?;
+            let (input, surroundings) = read_cluster(upgrader, None, journal).await?;
+            let verified = verify::run(input, surroundings, journal).await?;
             let text = if is_json { json::line(&json::verify(&verified)) } else { terminal.verify(&verified) };
             Ok((text, verified.severity().code()))
         }
         Question::Preview { file, standby, max_disruptions, current } => {
-            let (input, mut surroundings) = read_cluster(upgrader, current.as_deref()).await?;
+            let (input, mut surroundings) = read_cluster(upgrader, current.as_deref(), journal).await?;
             let new = match file {
                 Some(path) => questions::read_change(upgrader, &input.cib, path)?,
                 None => questions::put_in_standby(&input, standby)?,
             };
             surroundings::add_agents(&mut surroundings, &new.cib).await;
-            let previewed = questions::preview(input, new, &surroundings, progress);
-            let exceeded = max_disruptions.filter(|limit| previewed.preview.disruptions.len() > *limit);
-            let text =
-                if is_json { json::line(&json::preview(&previewed)) } else { terminal.preview(&previewed, exceeded) };
-            Ok((text, exceeded.is_some().into()))
+            if file.is_some() && current.is_none() {
+                surroundings.rejected = verify::validate_change(&input, &new.cib, &surroundings).await?;
+            }
+
+            let planned = Planned::of(input, new, &surroundings, progress);
+            let exceeded = max_disruptions.filter(|limit| planned.preview.disruptions.len() > *limit);
+            // The plan is ready long before the checks.
+            if !is_json {
+                progress("", 0, 0);
+                sys_os::print(terminal.plan(&planned, exceeded));
+            }
+            let previewed = planned.check(&surroundings, progress);
+            let text = if is_json {
+                json::line(&json::preview(&planned, &previewed))
+            } else {
+                terminal.preview(&planned, &previewed)
+            };
+            let own = Severity::of(&planned.preview.findings());
+            Ok((text, if own > Severity::Warning { own.code() } else { exceeded.is_some().into() }))
         }
         Question::Why { resource, at, inputs } => {
-            let folder = inputs.clone().unwrap_or_else(|| paths::SCHEDULER_INPUTS.into());
-            let why = Why { resource: resource.clone(), until: *at, folder, fencing: Vec::new(), corosync: None };
-            let explanation = match inputs {
-                Some(_) => why.answer(|| None::<&StoredJournal>, None, progress)?,
-                None => ask_node(why, &StoredJournal::read(&arguments.journal), upgrader, progress).await?,
-            };
-            let text = if is_json {
-                json::line(&json::why(resource, &explanation))
-            } else {
-                terminal.paragraphs(&explanation.paragraphs)
-            };
-            Ok((text, (!explanation.is_complete).into()))
+            let mut why = Why::new(resource, *at, inputs.clone());
+            if inputs.is_none() {
+                why.add_journal(&StoredJournal::read(journal));
+                why.add_cluster().await?;
+            }
+            why.answer(|found| {
+                let text = if is_json {
+                    json::line(&json::why(resource, found))
+                } else {
+                    terminal.paragraphs(&found.tell(&clock))
+                };
+                (text, (!found.is_complete).into())
+            })
         }
         Question::Preflight(options) => {
             let found = preflight::run(options, upgrader, progress).await?;
@@ -151,7 +177,7 @@ pub(crate) async fn answer(
         Question::Explain { resource, file } => {
             let cib = match file {
                 Some(path) => upgrader.accept(cibs::read(path)?, path)?,
-                None => upgrader.upgrade(cibs::query().await?),
+                None => upgrader.upgrade(cibs::query().await.map_err(|missing| missing.to_string())?),
             };
             let (summary, scores) = report::explain(recorded_input(cib), resource)
                 .ok_or_else(|| format!("The configuration has no resource {resource}"))?;
@@ -163,7 +189,7 @@ pub(crate) async fn answer(
             Ok((text, 0))
         }
         Question::Incidents { id } => {
-            let stored = StoredJournal::read(&arguments.journal);
+            let stored = StoredJournal::read(journal);
             let listing = Listing::of(&stored);
             let text = match (id.map(|id| listing.find(id)).transpose()?, is_json) {
                 (None, true) => json::line(&json::incidents(&listing)),

@@ -1,6 +1,6 @@
 //! Reads the state of this node's corosync: membership, votes, and links.
 
-use core_diagnosis::{NetworkFault, Votes};
+use core_diagnosis::{Answer, NetworkFault, Silence, Source, Votes};
 use core_types::{CsError, INTERFACE_MAX};
 use corosync_client::{
     EventSource,
@@ -13,10 +13,8 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     time::{Duration, Instant},
 };
-use tokio::{task::spawn_blocking, time::timeout};
+use tokio::task::spawn_blocking;
 
-/// Time limit for corosync's answers. It gives none while a new membership is being synchronised.
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(10);
 /// Size of the IPC buffers in bytes. With the libraries' 1 MiB, the connections would take 15 of a container's 64 MiB of `/dev/shm`.
 const BUFFER: usize = 64 << 10;
 
@@ -29,11 +27,12 @@ pub(crate) struct Member {
 }
 
 /// A local link.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, schemars::JsonSchema)]
 pub(crate) struct Link {
     pub(crate) number: usize,
     pub(crate) address: String,
     /// Whether a member does not answer on it.
+    #[serde(rename = "faulty")]
     pub(crate) is_faulty: bool,
 }
 
@@ -58,10 +57,9 @@ pub(crate) struct Corosync {
     pub(crate) members: Vec<Member>,
     pub(crate) peers: Vec<Peer>,
     pub(crate) links: Vec<Link>,
-    pub(crate) faults: Vec<NetworkFault>,
     /// Average time of an answer in microseconds, by the id of the other node and the link.
     pub(crate) latencies: Vec<(u32, usize, u64)>,
-    /// What a check needs.
+    /// What the verdict and a check need.
     pub(crate) facts: core_diagnosis::Corosync,
     /// Time in which corosync answered.
     pub(crate) took: Duration,
@@ -73,13 +71,6 @@ impl Corosync {
         let without_times =
             |state: &Corosync| Corosync { latencies: Vec::new(), took: Duration::ZERO, ..state.clone() };
         without_times(self) != without_times(other)
-    }
-
-    /// Returns the other nodes with a kind of [`NetworkFault`], such as `key`.
-    pub(crate) fn peers_with_fault(&self, kind: &str) -> Vec<&str> {
-        let has_fault =
-            |peer: &&Peer| self.faults.iter().any(|own| own.kind == kind && own.node.parse() == Ok(peer.id));
-        self.peers.iter().filter(has_fault).map(|peer| peer.name.as_str()).collect()
     }
 }
 
@@ -113,12 +104,33 @@ fn read_facts(map: &Cmap<()>, votes: Votes) -> core_diagnosis::Corosync {
             .map(time)
             .sum(),
         device_sync: has_device.then(|| time(millis("quorum.device.sync_timeout").unwrap_or(QDEVICE_SYNC_TIMEOUT))),
+        ..Default::default()
     }
 }
 
-/// Reads the state once. Returns `None` if Corosync does not answer within [`TIMEOUT`], or if this user may not use it.
-pub(crate) async fn read() -> Option<Corosync> {
-    timeout(TIMEOUT, spawn_blocking(|| Session::connect()?.read())).await.ok()?.ok()?.ok()
+pub(crate) fn silence_of(error: CsError) -> Silence {
+    match error {
+        CsError::Library => Silence::NotRunning,
+        CsError::Access => Silence::Denied,
+        CsError::TryAgain => Silence::Timeout,
+        other => Silence::Failed(other.to_string()),
+    }
+}
+
+/// Reads the state once. Corosync asks to try again while a new membership is being synchronised.
+pub(crate) async fn read() -> Answer<Corosync> {
+    let talk = async {
+        loop {
+            match spawn_blocking(|| Session::connect()?.read())
+                .await
+                .map_err(|error| Silence::Failed(error.to_string()))?
+            {
+                Err(CsError::TryAgain) => tokio::time::sleep(Duration::from_millis(100)).await,
+                state => return state.map_err(silence_of),
+            }
+        }
+    };
+    crate::daemons::ask(Source::Corosync, talk).await
 }
 
 /// The connections to Corosync. All calls block.
@@ -229,10 +241,12 @@ impl Session {
                 ("quorum", own.quorum),
             ],
             members,
-            faults: keys.iter().filter_map(|key| NetworkFault::read(key, &map.text(key)?)).collect(),
             facts: read_facts(map, tally),
             ..Corosync::default()
         };
+
+        let known = names.iter().filter_map(|(id, name)| Some((*id, name.clone()?))).collect();
+        state.facts.faults = keys.iter().filter_map(|key| NetworkFault::read(key, &map.text(key)?, &known)).collect();
 
         let others: BTreeSet<u32> = names.keys().chain(ids).copied().filter(|id| *id != own.nodeid).collect();
         for id in others {
@@ -251,6 +265,9 @@ impl Session {
                 continue;
             }
 
+            if !is_up {
+                state.facts.down_links.entry(number).or_default().push(peer.name.clone());
+            }
             match state.links.iter_mut().find(|known| known.number == number) {
                 Some(known) => known.is_faulty |= !is_up,
                 None => state.links.push(Link { number, address, is_faulty: !is_up }),

@@ -38,7 +38,7 @@ const SPLIT_BRAINS: (&str, &str) = ("/var/run/drbd/splitbrain", "drbd-split-brai
 /// Time limit for a tool. A disk that needs longer counts as broken.
 const TOOL_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time for which an answer is used again, so that many requests do not start many processes.
-const CACHE_TIME: Duration = Duration::from_secs(5);
+pub(crate) const CACHE_TIME: Duration = Duration::from_secs(5);
 
 /// What was found, or `None` if that failed, and the time that it took.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -78,12 +78,11 @@ struct Reader {
 }
 
 impl Disks {
-    /// Returns the state of sbd's devices and of DRBD. Runs their tools only if the last result is older than
-    /// [`CACHE_TIME`].
-    pub(crate) async fn state(&self) -> State {
+    /// Returns the state of sbd's devices and of DRBD. Runs their tools only if the last result is older than `age_max`.
+    pub(crate) async fn state(&self, age_max: Duration) -> State {
         let mut reader = self.0.lock().await;
         if let Some((at, state)) = &reader.last
-            && at.elapsed() < CACHE_TIME
+            && at.elapsed() < age_max
         {
             return state.clone();
         }

@@ -3,6 +3,7 @@
 use core_agents::ocf;
 use core_diagnosis::journal::{self, Entry, Journal, Millis};
 use core_messages::fencer::Details;
+use schemars::JsonSchema;
 use serde::Serialize;
 use std::{
     collections::BTreeMap,
@@ -17,8 +18,8 @@ const FACTS_MAX: usize = 2000;
 /// Time without a fact of any incident after which all count as ended.
 const PAUSE: Millis = 60_000;
 
-/// Something that has happened. The names of the variants and fields are those in the JSON, which leaves out what is unknown.
-#[derive(Clone, Debug, Serialize)]
+/// Something that has happened. What is unknown is left out.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 #[serde(tag = "event", rename_all = "lowercase")]
 pub(crate) enum Event {
     /// The connection to this node's CIB manager is `lost` or `restored`.
@@ -40,6 +41,8 @@ pub(crate) enum Event {
         task: String,
         interval: u32,
         node: String,
+        /// `begun` or `ended`.
+        phase: &'static str,
         result: &'static str,
         #[serde(skip_serializing_if = "Option::is_none")]
         code: Option<i32>,
@@ -71,8 +74,9 @@ pub(crate) enum Event {
     Missed { count: u64 },
 }
 
-/// An event as viewers get it.
-#[derive(Debug, Serialize)]
+/// A line of `cluster-status --follow --json`.
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "Event")]
 pub(crate) struct Notice {
     #[serde(flatten)]
     pub(crate) event: Event,
@@ -168,6 +172,7 @@ impl Event {
                 task: operation.task.name().to_owned(),
                 interval: operation.interval,
                 node: operation.node,
+                phase: if operation.code.is_some() { "ended" } else { "begun" },
                 result: operation.code.map_or("started", ocf::describe),
                 code: operation.code,
                 reason: operation.reason,

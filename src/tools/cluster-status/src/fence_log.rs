@@ -1,6 +1,6 @@
 //! Reads what is added to Pacemaker's log, where the fencer names devices and quotes the errors of their agents.
 
-use crate::settings::pacemaker_settings;
+use crate::surroundings::pacemaker_settings;
 use core_diagnosis::journal::{Journal, Observation, Sign, read_agent_runs};
 use core_messages::fencer::{HistoryEntry, State};
 use core_types::paths;
@@ -57,12 +57,15 @@ pub(crate) fn recorded_runs(journal: &Journal) -> Vec<Observation> {
     journal.observations().filter(|own| matches!(own.sign, Sign::FenceAgent { .. })).cloned().collect()
 }
 
-/// Returns the runs on the node `local` that belong to each target's last failed fencing.
+/// Returns the runs on the node `local` that belong to each target's last fencing.
 pub(crate) fn logged_runs(history: &[HistoryEntry], cib: &Document, local: &str) -> Vec<Observation> {
     let log = FenceLog::at_start().read().unwrap_or_default();
     let mut targets = BTreeSet::new();
     let mut runs = Vec::new();
-    for entry in history.iter().filter(|entry| entry.state == State::Failed && targets.insert(&entry.target)) {
+    for entry in history
+        .iter()
+        .filter(|entry| matches!(entry.state, State::Failed | State::Done) && targets.insert(&entry.target))
+    {
         // Once all devices have failed, upstream can name the requesting node as the delegate. Then only the time tells.
         let is_local = entry.delegate.as_ref().is_some_and(|node| node.eq_ignore_ascii_case(local));
         let text = if is_local { &log } else { &lines_before(&log, entry.ended.0) };
@@ -70,11 +73,11 @@ pub(crate) fn logged_runs(history: &[HistoryEntry], cib: &Document, local: &str)
         let is_own =
             |sign: &Sign| matches!(sign, Sign::FenceAgent { target, .. } if entry.target.eq_ignore_ascii_case(target));
         let at = entry.ended.0.saturating_mul(1000);
-        runs.extend(read_agent_runs(text, cib).into_iter().filter(is_own).map(|sign| Observation {
-            node: None,
-            at,
-            sign,
-        }));
+        let mut own: Vec<Sign> = read_agent_runs(text, cib).into_iter().filter(is_own).collect();
+        if entry.state == State::Done {
+            own.drain(..own.len().saturating_sub(1));
+        }
+        runs.extend(own.into_iter().map(|sign| Observation { node: None, at, sign }));
     }
     runs
 }

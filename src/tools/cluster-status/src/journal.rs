@@ -4,6 +4,7 @@
 //! file's last change says until when the service has seen the cluster.
 
 use core_diagnosis::journal::{Damage, Entry, Fact, Journal, Millis, Sign};
+use core_messages::fencer::HistoryEntry;
 use core_secrets::Quoter;
 use std::{
     fs::{self, DirBuilder, File},
@@ -89,7 +90,7 @@ impl StoredJournal {
 
     /// Returns whether the journal reaches up to a time.
     pub(crate) fn covers(&self, time: Millis) -> bool {
-        self.last_seen.is_some_and(|seen| time < seen + CURRENT_MAX)
+        self.last_seen.is_some_and(|seen| time < seen + CURRENT_MAX && seen < now() + CURRENT_MAX)
     }
 
     /// Returns what is wrong with the journal's files, as sentences.
@@ -191,6 +192,14 @@ impl Shared {
     pub(crate) fn note(&self, sign: Sign) {
         let entry = sign.noticed_at(now());
         self.lock().add(vec![entry]);
+    }
+
+    /// Records the fencings in the fencer's history that have happened while this node saw nothing.
+    pub(crate) fn add_missed(&self, history: &[HistoryEntry]) {
+        let mut stored = self.lock();
+        let mut missed = stored.journal.missed_fencings(history);
+        missed.retain(|entry| stored.journal.gap_around(entry.at).is_some());
+        stored.add(missed);
     }
 
     /// Records that the service stops, and waits a moment for the disk to get the last entries.

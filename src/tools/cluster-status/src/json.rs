@@ -1,21 +1,26 @@
 //! The state and the answers as JSON. Scripts read it: fields may be added, but never renamed or removed.
+//!
+//! The types of the state and of events are the source of `conf/cluster-status.schema.json`, and their comments its descriptions.
 
 use crate::{
     incidents::Listing,
     preflight::{Preflight, SCOPE},
-    questions::{Checked, Previewed},
-    report::Report,
-    text::seconds,
+    questions::{Checked, Planned, Previewed},
+    report::{FailCount, Failure, Node, Report, Resource, Running},
+    text::{clock, optional, seconds},
     verify::{Verified, output::readiness_json},
-    why::Explanation,
 };
 use core_diagnosis::{
     Disruption, Edit, Finding, Outlook,
-    journal::{Incident, Lane, Millis, Span},
+    journal::{Absence, Incident, Lane, Millis, Sign, Span},
+    why::Explanation,
 };
 use core_messages::fencer::{HistoryEntry, State};
 use core_scheduler::Happening;
+use schemars::JsonSchema;
+use serde::Serialize;
 use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
 
 /// Returns a value as a line. Control characters that JSON allows are escaped, too, because terminals obey them.
 pub(crate) fn line(value: &Value) -> String {
@@ -33,21 +38,32 @@ fn list<T>(items: &[T], convert: impl Fn(&T) -> Value) -> Value {
     items.iter().map(convert).collect()
 }
 
-/// Returns a text, or null for an empty one.
-fn optional(text: &str) -> Option<&str> {
-    Some(text).filter(|text| !text.is_empty())
+/// A problem, or a special state.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Finding")]
+struct ShownFinding<'a> {
+    /// The name by which it can be accepted.
+    id: String,
+    /// `ok`, `warning`, `critical` or `unknown`.
+    severity: &'a str,
+    kind: &'a str,
+    subject: Option<&'a str>,
+    resources: &'a [String],
+    text: &'a str,
+    advice: Option<&'a str>,
 }
 
-fn finding(finding: &Finding) -> Value {
-    json!({
-        "id": finding.id(),
-        "severity": finding.severity.name(),
-        "kind": finding.kind,
-        "subject": optional(&finding.subject),
-        "resources": finding.resources,
-        "text": finding.text,
-        "advice": optional(&finding.advice),
-    })
+fn findings(all: &[Finding]) -> Vec<ShownFinding<'_>> {
+    let shown = all.iter().map(|own| ShownFinding {
+        id: own.id(),
+        severity: own.severity.name(),
+        kind: own.kind,
+        subject: optional(&own.subject),
+        resources: &own.resources,
+        text: &own.text,
+        advice: optional(&own.advice),
+    });
+    shown.collect()
 }
 
 /// Returns the result of fencing in a word or two.
@@ -59,77 +75,110 @@ pub(crate) fn fencing_result(entry: &HistoryEntry) -> &'static str {
     }
 }
 
-/// Returns the state of the cluster. Only the verdict and corosync's state are there if pacemaker's is not available.
+/// The output of `cluster-status --json`. It has only the verdict and Corosync's state while the CIB is not available.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "State")]
+struct ShownState<'a> {
+    /// `ok`, `warning`, `critical` or `unknown`.
+    verdict: &'a str,
+    findings: Vec<ShownFinding<'a>>,
+    /// What the verdict does not cover.
+    gaps: &'a [String],
+    corosync: Option<Ring<'a>>,
+    #[serde(flatten)]
+    cluster: Option<Cluster<'a>>,
+}
+
+/// The state of this node's Corosync.
+#[derive(Serialize, JsonSchema)]
+struct Ring<'a> {
+    quorate: bool,
+    ring: &'a str,
+    votes: BTreeMap<&'a str, u32>,
+    links: &'a [crate::corosync::Link],
+    faults: Vec<NetworkFault<'a>>,
+}
+
+/// A fault of the network that Corosync works around.
+#[derive(Serialize, JsonSchema)]
+struct NetworkFault<'a> {
+    kind: &'a str,
+    /// The id of the other node.
+    node: &'a str,
+    /// Its name.
+    peer: &'a str,
+    link: Option<&'a str>,
+    text: &'a str,
+    advice: &'a str,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Cluster<'a> {
+    name: &'a str,
+    dc: Option<&'a str>,
+    quorate: bool,
+    version: &'a str,
+    nodes: &'a [Node],
+    resources: &'a [Resource],
+    running: &'a [Running],
+    /// What the cluster still has to do.
+    planned: &'a [String],
+    failures: &'a [Failure],
+    fail_counts: Vec<&'a FailCount>,
+    /// The newest first.
+    fencing: Vec<Fencing<'a>>,
+}
+
+/// An entry of the fencing history.
+#[derive(Serialize, JsonSchema)]
+struct Fencing<'a> {
+    node: &'a str,
+    task: &'a str,
+    /// `ok`, `failed` or `in progress`.
+    result: &'a str,
+    by: Option<&'a str>,
+    /// Seconds since 1970.
+    time: Option<i64>,
+}
+
 pub(crate) fn state(report: &Report) -> Value {
-    let corosync = report.corosync.as_ref().map(|corosync| {
-        let links = list(
-            &corosync.links,
-            |link| json!({ "number": link.number, "address": link.address, "faulty": link.is_faulty }),
-        );
-        let votes: Map<String, Value> =
-            corosync.votes.iter().map(|(name, votes)| ((*name).to_owned(), (*votes).into())).collect();
-        let faults = list(&corosync.faults, |fault| {
-            json!({ "kind": fault.kind, "node": fault.node, "link": optional(&fault.link), "text": fault.text, "advice": fault.advice })
-        });
-        json!({ "quorate": corosync.is_quorate, "ring": corosync.ring, "votes": votes, "links": links, "faults": faults })
+    let corosync = report.corosync.as_ref().map(|own| {
+        let faults =
+            own.facts.faults.iter().map(|core_diagnosis::NetworkFault { kind, node, peer, link, text, advice }| {
+                NetworkFault { kind, node, peer, link: optional(link), text, advice }
+            });
+        Ring {
+            quorate: own.is_quorate,
+            ring: &own.ring,
+            votes: own.votes.into(),
+            links: &own.links,
+            faults: faults.collect(),
+        }
     });
-    let verdict = json!({
-        "verdict": report.verdict.severity().name(),
-        "findings": list(&report.verdict.findings, finding),
-        "gaps": report.verdict.gaps,
-        "corosync": corosync,
+    let fencing = report.fencing.iter().map(|entry| Fencing {
+        node: &entry.target,
+        task: &entry.action,
+        result: fencing_result(entry),
+        by: entry.delegate.as_deref(),
+        time: Some(entry.ended.0).filter(|time| *time > 0),
     });
-    if report.problem.is_some() {
-        return verdict;
-    }
-    let nodes = list(&report.nodes, |node| {
-        let attributes: Map<String, Value> =
-            node.attributes.iter().map(|(name, value)| (name.clone(), value.clone().into())).collect();
-        merged(
-            json!({ "name": node.name, "type": node.kind, "state": node.state, "attributes": attributes }),
-            json!(node.flags),
-        )
+
+    let Report { name, version, nodes, resources, running, failures, verdict, .. } = report;
+    let cluster = report.problem.is_none().then(|| Cluster {
+        dc: report.dc.as_deref(),
+        quorate: report.has_quorum,
+        planned: &verdict.planned,
+        fail_counts: report.fail_counts.iter().filter(|own| own.count > 0).collect(),
+        fencing: fencing.collect(),
+        name,
+        version,
+        nodes,
+        resources,
+        running,
+        failures,
     });
-    let resources = list(&report.resources, |resource| {
-        let fields = json!({
-            "id": resource.id,
-            "agent": resource.agent,
-            "role": resource.role,
-            "node": optional(&resource.node),
-            "unclean": resource.is_unclean,
-            "managed": resource.is_managed,
-            "disabled": resource.is_disabled,
-            "group": optional(&resource.group),
-            "clone": optional(&resource.clone),
-        });
-        merged(fields, json!(resource.flags))
-    });
-    let failures = list(
-        &report.failures,
-        |own| json!({ "operation": own.operation, "node": own.node, "result": own.result, "reason": optional(&own.reason), "time": own.at }),
-    );
-    let counts = report.fail_counts.iter().filter(|own| own.count > 0);
-    let counts = counts.map(
-        |own| json!({ "resource": own.resource, "node": own.node, "count": own.count, "threshold": own.threshold }),
-    );
-    let fencing = list(&report.fencing, |entry| {
-        let time = Some(entry.ended.0).filter(|time| *time > 0);
-        json!({ "node": entry.target.as_str(), "task": entry.action, "result": fencing_result(entry), "by": entry.delegate, "time": time })
-    });
-    let cluster = json!({
-        "name": report.name,
-        "dc": report.dc,
-        "quorate": report.has_quorum,
-        "version": report.version,
-        "nodes": nodes,
-        "resources": resources,
-        "running": list(&report.running, |(task, resource, node)| json!({ "task": task, "resource": resource, "node": node })),
-        "planned": report.verdict.planned,
-        "failures": failures,
-        "fail_counts": counts.collect::<Value>(),
-        "fencing": fencing,
-    });
-    merged(verdict, cluster)
+    let findings = findings(&verdict.findings);
+    json!(ShownState { verdict: verdict.severity().name(), findings, gaps: &verdict.gaps, corosync, cluster })
 }
 
 /// Returns an object with the fields of two.
@@ -167,7 +216,7 @@ pub(crate) fn verify(verified: &Verified) -> Value {
         "node": verified.node,
         "verdict": verified.severity().name(),
         "certainty": verified.certainty().name(),
-        "findings": list(&verified.findings, finding),
+        "findings": findings(&verified.findings),
         "readiness": readiness_json(&verified.readiness),
     })
 }
@@ -180,7 +229,7 @@ pub(crate) fn check(checked: &Checked) -> Value {
         "summary": checked.headline(),
         "readiness": readiness_json(&checked.readiness),
         "complete": checked.left == 0,
-        "findings": list(&checked.findings, finding),
+        "findings": findings(&checked.findings),
         "faults": list(&checked.outlooks, outlook),
     })
 }
@@ -191,7 +240,7 @@ pub(crate) fn preflight(preflight: &Preflight) -> Value {
     for answer in &preflight.answers {
         all[answer.key] = answer.details.clone();
         all[answer.key]["summary"] = answer.summary.as_str().into();
-        all[answer.key]["findings"] = list(&answer.findings, finding);
+        all[answer.key]["findings"] = json!(findings(&answer.findings));
     }
     all
 }
@@ -225,46 +274,80 @@ fn disruption(own: &Disruption) -> Value {
     )
 }
 
-pub(crate) fn preview(Previewed { preview, verdict, worse, better, caveat }: &Previewed) -> Value {
+pub(crate) fn preview(
+    Planned { preview, caveat, .. }: &Planned,
+    Previewed { verdict, worse, better }: &Previewed,
+) -> Value {
     json!({
         "verdict": verdict.severity().name(),
-        "findings": list(&verdict.findings, finding),
+        "findings": findings(&verdict.findings),
+        "down": preview.outages.iter().flat_map(|outage| &outage.resources).collect::<Vec<_>>(),
+        "assumptions": preview.assumptions,
         "changes": list(&preview.edits, edit),
         "disruptions": list(&preview.disruptions, disruption),
         "pending": list(&preview.pending, disruption),
         "calls": list(&preview.calls, |call| {
             json!({ "resource": call.resource, "task": call.task.name(), "interval": call.interval, "node": call.node })
         }),
-        "worse": list(worse, finding),
-        "better": list(better, finding),
+        "worse": findings(worse),
+        "better": findings(better),
         "caveat": caveat,
     })
 }
 
-pub(crate) fn why(resource: &str, explanation: &Explanation) -> Value {
-    let chapters = list(&explanation.story, |(resource, what, reason)| {
-        merged(
-            happening(what.as_ref().unwrap_or(&Happening::StaysStopped)),
-            json!({ "resource": resource, "reason": reason }),
-        )
+fn absence(absence: &Absence<'_>) -> Value {
+    let attempts = list(&absence.attempts, |attempt| {
+        json!({
+            "time": seconds(attempt.at),
+            "task": attempt.execution.action,
+            "error": attempt.failure,
+            "client": attempt.client.as_deref().unwrap_or("pacemaker-controld"),
+            "origin": attempt.execution.origin,
+            "delegate": attempt.execution.delegate,
+            "reason": attempt.execution.reason,
+        })
     });
     json!({
-        "resource": resource,
-        "text": explanation.paragraphs.join("\n"),
-        "time": explanation.at,
+        "name": absence.node,
+        "cause": absence.reason().name(),
+        "lost": absence.lost_at.map(seconds),
+        "fenced": absence.fencing().map(|done| seconds(done.at)),
+        "returned": absence.returned_at.map(seconds),
+        "devices": absence.devices(),
+        "attempts": attempts,
+        "evidence": list(&absence.evidence, |own| json!({ "time": seconds(own.at), "text": own.to_string() })),
+    })
+}
+
+pub(crate) fn why(name: &str, explanation: &Explanation<'_>) -> Value {
+    let account = explanation.accounts.last();
+    let story = account.into_iter().flat_map(|account| account.links()).map(|(link, what)| {
+        let effect = happening(&what.unwrap_or(Happening::StaysStopped));
+        merged(effect, json!({ "resource": link.resource, "reason": link.reason }))
+    });
+    // Plans do not show how long anything has taken.
+    let seen = account.filter(|account| account.planned.is_none()).map(|account| account.interruption);
+    let downtime = seen.map(|own| own.downtime(crate::journal::now()));
+    json!({
+        "resource": name,
+        "text": explanation.tell(&clock).join("\n"),
+        "time": explanation.at().map(|at| at / 1000),
         "input": explanation.input,
-        "story": chapters,
+        "story": story.collect::<Value>(),
         "awaits_fencing_of": explanation.awaits_fencing_of,
-        "ask": explanation.ask,
-        "origin": explanation.recorded.map(|(origin, _)| origin),
-        "downtime": explanation.recorded.map(|(_, downtime)| downtime),
-        "unnoticed": explanation.unnoticed.map(seconds),
-        "planned": explanation.is_planned,
-        "trigger": explanation.trigger.as_ref().map(|own| {
+        "ask": Some(&explanation.ask).filter(|nodes| !nodes.is_empty()),
+        "origin": seen.map(|own| own.fall.cause.origin),
+        "downtime": downtime.map(|time| seconds(time.end - time.start)),
+        "unnoticed": seen.and_then(|own| own.unnoticed()).map(seconds),
+        "planned": seen.map(|own| own.is_planned()),
+        "trigger": account.and_then(|account| account.interruption.fall.cause.trigger.as_ref()).map(|own| {
             json!({ "kind": own.kind, "change": own.change, "time": seconds(own.at), "author": own.author })
         }),
-        "double_run": explanation.double_run,
-        "node": explanation.node,
+        "double_run": explanation.double_run.and_then(|own| match &own.sign {
+            Sign::DoubleRun { nodes, .. } => Some(nodes),
+            _ => None,
+        }),
+        "node": explanation.absence.as_ref().or(account.and_then(|account| account.absence.as_ref())).map(absence),
     })
 }
 
@@ -306,7 +389,10 @@ pub(crate) fn timeline(own: &Incident<'_>, now: Millis) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{cibs::Upgrader, report::tests::report};
+    use crate::{
+        cibs::Upgrader,
+        report::tests::{report, report_on},
+    };
     use core_cib_model::values::DateTime;
     use core_xml::{Document, Limits};
     use std::{env, path::PathBuf, process::Command};
@@ -316,6 +402,21 @@ mod tests {
         let text = line(&merged(state(&report()), json!({ "more": "\u{9b}31m" })));
         assert!(!text.trim_end().contains(char::is_control) && !text.contains("secret"), "{text}");
         assert_eq!(serde_json::from_str::<Value>(&text).expect("JSON")["more"], "\u{9b}31m");
+    }
+
+    /// `UPDATE=1` rewrites the file.
+    #[test]
+    fn the_installed_schema_is_that_of_the_types() {
+        let mut generator = schemars::generate::SchemaSettings::draft2020_12().for_serialize().into_generator();
+        let outputs = [generator.subschema_for::<ShownState<'_>>(), generator.subschema_for::<crate::events::Notice>()];
+        let meta = generator.settings().meta_schema.clone();
+        let schema = json!({ "$schema": meta, "anyOf": outputs, "$defs": generator.take_definitions(true) });
+
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conf/cluster-status.schema.json");
+        if env::var_os("UPDATE").is_some() {
+            std::fs::write(path, format!("{schema:#}\n")).expect("the file");
+        }
+        assert_eq!(std::fs::read_to_string(path).expect("the file"), format!("{schema:#}\n"));
     }
 
     /// Returns what `crm_mon` marks in a file: the list in the JSON, the id or name, the field, and its value.
@@ -363,8 +464,7 @@ mod tests {
         for path in files.iter().step_by(step) {
             let Some(expected) = marks_of_crm_mon(path) else { continue };
             let cib = upgrader.upgrade(crate::cibs::read(path).expect("a CIB"));
-            let found =
-                state(&Report::of(cib, DateTime::from_timestamp(sys_cib::now().timestamp()), Vec::new(), &[], None));
+            let found = state(&report_on(cib, DateTime::from_timestamp(sys_cib::now().timestamp()), None));
             for (list, name, field, value) in expected {
                 let is_marked = |own: &Value| (own["id"] == name || own["name"] == name) && own[field] == value;
                 marks += 1;

@@ -9,29 +9,29 @@ mod bulletins;
 mod cibs;
 mod commands;
 mod corosync;
+mod daemons;
 mod disks;
 mod drbd;
 mod events;
 mod fence_log;
-mod fencer;
 mod incidents;
 mod journal;
 mod json;
 mod metrics;
 mod page;
 mod preflight;
+mod processes;
 mod questions;
 mod report;
 mod sentry;
 mod server;
-mod settings;
+mod stored;
 mod surroundings;
 mod terminal;
 mod text;
 mod verify;
 mod watcher;
 mod why;
-mod why_node;
 
 use arguments::Arguments;
 use cibs::Upgrader;
@@ -91,7 +91,7 @@ async fn run(arguments: &Arguments) -> Result<u8, String> {
         return Ok(code);
     }
     if !arguments.serve && !arguments.follow {
-        let report = watcher::report_once(&upgrader, &arguments.journal).await;
+        let report = commands::report_once(&upgrader, arguments).await;
         if arguments.plugin && !arguments.json {
             sys_os::print(Terminal::plugin_line(&report.verdict));
         }
@@ -156,7 +156,7 @@ async fn serve(arguments: &Arguments, watcher: &Watcher, viewer: Viewer) -> io::
     tokio::select! {
         result = page => result,
         () = metrics => Ok(()),
-        () = watcher.publish(corosync) => Ok(()),
+        () = watcher.publish(corosync, &arguments.journal) => Ok(()),
         _ = terminated.recv() => Ok(()),
         _ = interrupted.recv() => Ok(()),
     }

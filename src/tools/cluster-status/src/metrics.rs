@@ -264,8 +264,9 @@ fn add_cluster(collector: &Collector, report: &Report, now: i64) {
 fn add_nodes(collector: &Collector, report: &Report) {
     let states = |node: &Node| {
         let (name, kind) = (node.name.clone(), node.kind.clone());
-        let flags = node.flags.clone().into_iter();
-        flags.map(move |(state, is_set)| ([name.clone(), kind.clone(), state.to_owned()], flag_value(is_set)))
+        node.flags
+            .all()
+            .map(move |(state, is_set)| ([name.clone(), kind.clone(), state.to_owned()], flag_value(is_set)))
     };
     let help = "The status of each node in the cluster; 1 means the node is in that status, 0 otherwise";
     collector.add("pacemaker_nodes", help, ["node", "type", "status"], report.nodes.iter().flat_map(states));
@@ -286,7 +287,7 @@ fn add_nodes(collector: &Collector, report: &Report) {
 fn add_resources(collector: &Collector, report: &Report) {
     let states = |resource: &Resource| {
         let Resource { id, agent, role, node, is_managed, group, clone, flags, .. } = resource.clone();
-        flags.into_iter().map(move |(state, is_set)| {
+        flags.all().map(move |(state, is_set)| {
             let (role, managed) = (role.to_ascii_lowercase(), is_managed.to_string());
             let labels = [&node, &id, &role, &managed, state, &agent, &group, &clone].map(str::to_owned);
             (labels, flag_value(is_set))
@@ -326,7 +327,8 @@ fn add_corosync(collector: &Collector, report: &Report) {
     let faulty = corosync.links.iter().filter(|link| link.is_faulty).count();
     let faulty = number_value(i64::try_from(faulty).unwrap_or(i64::MAX));
     collector.add_one("corosync_ring_errors", "The total number of faulty corosync rings", faulty);
-    let faults = corosync.faults.iter().map(|fault| ([&fault.kind, &fault.node, &fault.link].map(Clone::clone), 1.0));
+    let faults =
+        corosync.facts.faults.iter().map(|fault| ([&fault.kind, &fault.node, &fault.link].map(Clone::clone), 1.0));
     let help = "Faults of the network that corosync works round; the kinds are relayed, backoff, lossy and key";
     collector.add("corosync_network_faults", help, ["kind", "node_id", "number"], faults);
     let latencies = corosync.latencies.iter().map(|(node, link, latency)| {
@@ -446,8 +448,7 @@ mod tests {
 
     #[test]
     fn a_cluster_that_is_down_says_so() {
-        let text =
-            metrics(&Report::of_problem("down", None), None, &disks::State::default(), &StoredJournal::default(), 0);
+        let text = metrics(&Report::connecting(), None, &disks::State::default(), &StoredJournal::default(), 0);
         assert!(text.contains("ha_cluster_scrape_success{collector=\"pacemaker\"} 0"), "{text}");
         assert!(!text.contains("ha_cluster_pacemaker_nodes"), "{text}");
     }

@@ -2,20 +2,33 @@
 
 use crate::{
     cibs::{self, Upgrader},
-    text::count,
+    stored::{self, LatestCheck},
+    surroundings::{self, REFRESH_INTERVAL},
+    text::{clock, count},
     verify::output::{describe_tally, tally},
 };
 use core_diagnosis::{
-    Certainty, Check, Fault, Finding, Outlook, Preview, Readiness, Risks, Severity, Surroundings, Trial, Verdict,
-    admission_refusal, version_refusal, with_configuration, with_standby,
+    Certainty, Check, Fault, Finding, Outlook, Preview, Readiness, Risks, Severity, Surroundings, Survey, Trial,
+    Verdict, admission_refusal, version_refusal, with_configuration, with_standby,
 };
 use core_scheduler::enumerate;
 use core_status::Input;
 use core_xml::Document;
-use std::{panic::resume_unwind, path::Path, sync::Arc, thread};
+use std::{
+    panic::resume_unwind,
+    path::Path,
+    sync::Arc,
+    thread,
+    time::{Duration, Instant},
+};
 
 /// Maximum number of faults that are simulated at the same time. The node has other work, too.
 const THREADS_MAX: usize = 4;
+
+/// Age in seconds from which the service's check is not used. On a large cluster, the service needs many minutes for one.
+const CHECK_AGE_MAX: u64 = 3600;
+/// Time that a command spends on a check of its own, and that if a user waits for it and the service has none.
+const OWN_CHECK_TIME: [Duration; 2] = [Duration::from_millis(150), Duration::from_secs(5)];
 
 /// Gets what is being done, the number of finished steps, and the number of all.
 pub(crate) type Progress<'a> = &'a mut dyn FnMut(&str, usize, usize);
@@ -27,7 +40,7 @@ pub(crate) struct Checked {
     pub(crate) outlooks: Vec<Outlook>,
     pub(crate) certainty: Option<Certainty>,
     pub(crate) readiness: Arc<Readiness>,
-    pub(crate) risks: Option<Risks>,
+    pub(crate) risks: Risks,
     /// The number of faults that are still to be simulated.
     pub(crate) left: usize,
 }
@@ -129,37 +142,92 @@ pub(crate) fn check(input: Input, surroundings: &Surroundings, what: &str, progr
     })
 }
 
-/// Runs only as much of a check as the verdict needs.
-pub(crate) fn find_risks(input: Input, surroundings: &Surroundings) -> Option<Risks> {
-    simulate(Check::new(input, surroundings), |check| check.survives_any_loss().is_none()).risks()
+/// Returns the part of a check that the verdict needs: the service's if it is current. Otherwise a short check of its own comes
+/// first, and the service's adds the losses that it had no time for. `is_quick` says that no agent may run.
+pub(crate) async fn find_risks(input: Input, survey: &Survey, journal: &Path, is_quick: bool) -> Risks {
+    let age = |latest: &LatestCheck| latest.at.abs_diff(input.now.timestamp());
+    let mut latest = LatestCheck::read(journal).filter(|latest| age(latest) < CHECK_AGE_MAX);
+    let checksum = stored::checksum(&input.cib, survey);
+    if let Some(current) = latest.take_if(|own| own.checksum == checksum && age(own) < 2 * REFRESH_INTERVAL.as_secs()) {
+        return current.risks;
+    }
+
+    let mut found = surroundings::of_survey(survey);
+    if !is_quick {
+        surroundings::add_fence_agents(&mut found, &input.cib).await;
+    }
+    let end = Instant::now() + OWN_CHECK_TIME[usize::from(latest.is_none() && !is_quick)];
+    let mut risks =
+        simulate(Check::new(input, &found), |check| check.certainty().is_none() && Instant::now() < end).risks();
+
+    if let Some(LatestCheck { at, risks: earlier, .. }) = latest.filter(|_| !risks.is_complete) {
+        risks.complete(earlier);
+        risks.gaps.push(format!("the service's check is from {}, and may lack the latest changes", clock(at * 1000)));
+    }
+    risks
 }
 
-/// The result of a preview.
-#[derive(Clone, Debug)]
-pub(crate) struct Previewed {
+/// What a change does.
+pub(crate) struct Planned {
     pub(crate) preview: Preview,
+    /// See [`Change::caveat`].
+    pub(crate) caveat: Option<String>,
+    /// The cluster without the change, and with it.
+    inputs: [Input; 2],
+    is_standby: bool,
+}
+
+/// What a check says about a change.
+pub(crate) struct Previewed {
     /// The verdict on the change, and on the cluster after it.
     pub(crate) verdict: Verdict,
-    /// The findings of a check that the change adds or makes worse.
+    /// The findings that the change adds or makes worse.
     pub(crate) worse: Vec<Finding>,
     /// The findings that it removes.
     pub(crate) better: Vec<Finding>,
-    /// See [`Change::caveat`].
-    pub(crate) caveat: Option<String>,
 }
 
-impl Previewed {
+impl Planned {
+    pub(crate) fn of(current: Input, change: Change, surroundings: &Surroundings, progress: Progress<'_>) -> Planned {
+        let Change { cib, caveat, is_standby } = change;
+        let preview =
+            Preview::of(current.clone(), &cib, surroundings, &mut |done, all| progress("Trying changes", done, all));
+        let new = Input::new(cib, current.now, current.release);
+        Planned { preview, caveat, inputs: [current, new], is_standby }
+    }
+
     /// Returns the result in a sentence.
     pub(crate) fn headline(&self) -> String {
-        let Preview { edits, disruptions, .. } = &self.preview;
+        let Preview { edits, disruptions, outages, .. } = &self.preview;
+        let down: Vec<&String> = outages.iter().flat_map(|outage| &outage.resources).collect();
         let result = match edits.len() {
             0 => "The configuration has no changed element.".to_owned(),
             edits => format!("{}, {}.", count(edits, "changed element"), count(disruptions.len(), "disruption")),
         };
-        match &self.caveat {
-            Some(caveat) => format!("{result} {caveat}"),
-            None => result,
+        let outage = (!down.is_empty()).then(|| format!("{} would stay down.", enumerate(&down)));
+        [outage, Some(result), self.caveat.clone()].into_iter().flatten().collect::<Vec<_>>().join(" ")
+    }
+
+    /// Checks the cluster before and after the change.
+    pub(crate) fn check(&self, surroundings: &Surroundings, progress: Progress<'_>) -> Previewed {
+        let [current, new] = self.inputs.clone();
+        let known = Surroundings { rejected: [].into(), ..surroundings.clone() };
+        let (before, after, better);
+        if self.is_standby {
+            // A standby repairs nothing, so the earlier losses only matter if a later one is fatal.
+            after = simulate(Check::new(new, surroundings), |check| check.certainty().is_none());
+            let is_needed = after.survives_any_loss() == Some(false);
+            before = simulate(Check::new(current, &known), |check| is_needed && check.certainty().is_none());
+            better = Vec::new();
+        } else {
+            before = check(current, &known, "Checking the current configuration", progress);
+            after = check(new, surroundings, "Checking the new configuration", progress);
+            // A service that is down has nothing more to lose, which is no improvement.
+            better = before.worse_than(&after).into_iter().filter(|own| !self.preview.concerns_outage(own)).collect();
         }
+
+        let worse = after.worse_than(&before);
+        Previewed { verdict: self.preview.judge(after.verdict_at_rest(), &worse), worse, better }
     }
 }
 
@@ -169,6 +237,7 @@ pub(crate) struct Change {
     pub(crate) cib: Document,
     /// Why the cluster would not accept the rest of its file, as a sentence.
     caveat: Option<String>,
+    is_standby: bool,
 }
 
 /// Reads the configuration in a file. Fails if the cluster would refuse it.
@@ -183,7 +252,7 @@ pub(crate) fn read_change(upgrader: &Upgrader, current: &Document, path: &Path) 
     let caveat = version_refusal(current, &file, upgrader.schemas()).map(|reason| {
         format!("Load only its configuration: the cluster would refuse the whole file, because {reason}.")
     });
-    Ok(Change { cib, caveat })
+    Ok(Change { cib, caveat, is_standby: false })
 }
 
 /// Returns the change that puts nodes in standby.
@@ -193,25 +262,7 @@ pub(crate) fn put_in_standby(current: &Input, nodes: &[String]) -> Result<Change
         let cluster = Input::new(cib, current.now, current.release);
         cib = with_standby(cluster, node).ok_or_else(|| format!("The cluster has no node {node}."))?;
     }
-    Ok(Change { cib, caveat: None })
-}
-
-/// Shows the effects of a change.
-pub(crate) fn preview(
-    current: Input,
-    change: Change,
-    surroundings: &Surroundings,
-    progress: Progress<'_>,
-) -> Previewed {
-    let Change { cib: new, caveat } = change;
-    let preview = Preview::of(current.clone(), &new, &mut |done, all| progress("Trying changes", done, all));
-    let new = Input::new(new, current.now, current.release);
-    let before = check(current, surroundings, "Checking the current configuration", progress);
-    let after = check(new, surroundings, "Checking the new configuration", progress);
-
-    let worse = after.worse_than(&before);
-    let better = before.worse_than(&after);
-    Previewed { verdict: preview.judge(after.verdict_at_rest(), &worse), preview, worse, better, caveat }
+    Ok(Change { cib, caveat: None, is_standby: true })
 }
 
 #[cfg(test)]

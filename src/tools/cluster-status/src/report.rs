@@ -3,6 +3,7 @@
 use crate::{
     cibs::{self, input_of},
     corosync::Corosync,
+    text::empty_as_null,
 };
 use core_agents::ocf;
 use core_cib_model::{
@@ -10,57 +11,93 @@ use core_cib_model::{
     status::OperationEntry,
     values::{DateTime, parse_score},
 };
-use core_diagnosis::{Reach, Risks, Verdict, journal::Observation};
+use core_diagnosis::{Risks, Silence, Source, Survey, Unanswered, Verdict, journal::Observation};
 use core_messages::fencer::HistoryEntry;
 use core_scheduler::{Settings, Tense, schedule, with_ticket_losses};
 use core_status::{Input, Markup, Outline, Show, Status, Task, is_probe, without_instance};
 use core_xml::{Document, Element, Form, Limits};
+use schemars::JsonSchema;
+use serde::Serialize;
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
 };
 
+/// Defines properties that are either set or not. Each has the name of an attribute in the XML of `crm_mon`, or else is followed by it.
+macro_rules! flags {
+    ($name:ident: $($flag:ident $(= $attribute:literal)?),*) => {
+        #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+        pub(crate) struct $name {
+            $(pub(crate) $flag: bool),*
+        }
+
+        impl $name {
+            fn read(shown: &Document, element: Element) -> $name {
+                $name { $($flag: shown.attribute(element, [$($attribute,)? stringify!($flag)][0]) == Some("true")),* }
+            }
+
+            pub(crate) fn all(self) -> impl Iterator<Item = (&'static str, bool)> {
+                [$((stringify!($flag), self.$flag)),*].into_iter()
+            }
+        }
+    };
+}
+flags!(NodeFlags: online, standby, standby_onfail, maintenance, pending, unclean, shutdown, expected_up, dc = "is_dc");
+flags!(ResourceFlags: active, orphaned, blocked, failed, failure_ignored);
+
 /// A node of the cluster.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub(crate) struct Node {
     pub(crate) name: String,
     /// `member` or `remote`.
+    #[serde(rename = "type")]
     pub(crate) kind: String,
     /// The state in words, such as `online`.
     pub(crate) state: &'static str,
-    /// All properties that are either set or not, by name.
-    pub(crate) flags: BTreeMap<&'static str, bool>,
+    #[serde(flatten)]
+    pub(crate) flags: NodeFlags,
+    #[serde(skip)]
     pub(crate) resource_count: String,
-    pub(crate) attributes: Vec<(String, String)>,
+    pub(crate) attributes: BTreeMap<String, String>,
 }
 
 /// A resource, or an instance of one.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 pub(crate) struct Resource {
     pub(crate) id: String,
     pub(crate) agent: String,
     /// The role, or what is being done: `Started`, `Starting`.
     pub(crate) role: String,
-    /// The node on which the resource is active; empty for none.
+    /// The node on which the resource is active, if any.
+    #[serde(serialize_with = "empty_as_null")]
+    #[schemars(with = "Option<String>")]
     pub(crate) node: String,
     /// Whether that node is lost, and has not been fenced. The role is then only the last one that was known.
+    #[serde(rename = "unclean")]
     pub(crate) is_unclean: bool,
+    #[serde(rename = "managed")]
     pub(crate) is_managed: bool,
     /// Whether its `target-role` keeps it from running or from being promoted.
+    #[serde(rename = "disabled")]
     pub(crate) is_disabled: bool,
-    /// Properties that are either set or not, by name.
-    pub(crate) flags: BTreeMap<&'static str, bool>,
-    /// The group that contains the resource; empty for none.
+    #[serde(flatten)]
+    pub(crate) flags: ResourceFlags,
+    /// The group that contains the resource, if any.
+    #[serde(serialize_with = "empty_as_null")]
+    #[schemars(with = "Option<String>")]
     pub(crate) group: String,
-    /// The clone or bundle that contains the resource; empty for none.
+    /// The clone or bundle that contains the resource, if any.
+    #[serde(serialize_with = "empty_as_null")]
+    #[schemars(with = "Option<String>")]
     pub(crate) clone: String,
+    #[serde(skip)]
     pub(crate) description: String,
 }
 
 impl Resource {
     /// Returns whether the resource is failed or blocked.
     pub(crate) fn has_failed(&self) -> bool {
-        ["failed", "blocked"].iter().any(|flag| self.flags.get(flag) == Some(&true))
+        self.flags.failed || self.flags.blocked
     }
 }
 
@@ -88,20 +125,35 @@ impl Row<'_> {
 }
 
 /// A failed operation.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub(crate) struct Failure {
     pub(crate) resource: String,
+    /// Its key, such as `web_monitor_10000`.
     pub(crate) operation: String,
     pub(crate) node: String,
+    /// The agent's exit code.
+    pub(crate) code: i32,
+    /// The meaning of that code.
     pub(crate) result: &'static str,
-    /// The agent's own message.
+    /// The agent's own message, if any.
+    #[serde(serialize_with = "empty_as_null")]
+    #[schemars(with = "Option<String>")]
     pub(crate) reason: String,
     /// Seconds since 1970, if known.
+    #[serde(rename = "time")]
     pub(crate) at: Option<i64>,
 }
 
+/// An operation that has not ended.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+pub(crate) struct Running {
+    pub(crate) task: String,
+    pub(crate) resource: String,
+    pub(crate) node: String,
+}
+
 /// How often a resource failed on a node.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub(crate) struct FailCount {
     pub(crate) node: String,
     pub(crate) resource: String,
@@ -139,8 +191,7 @@ pub(crate) struct Report {
     pub(crate) last_result_at: Option<i64>,
     pub(crate) nodes: Vec<Node>,
     pub(crate) resources: Vec<Resource>,
-    /// Operations that have not ended: what is done, on which resource and node.
-    pub(crate) running: Vec<(String, String, String)>,
+    pub(crate) running: Vec<Running>,
     /// What users see: the present state, with the result of the last check.
     pub(crate) verdict: Verdict,
     /// The part of the verdict that needs no check.
@@ -156,33 +207,30 @@ pub(crate) struct Report {
 }
 
 impl Report {
-    /// Creates a report with the reason why pacemaker's state is not available.
-    pub(crate) fn of_problem(problem: &str, corosync: Option<Corosync>) -> Report {
-        let present = Verdict::unknown(problem);
-        Report { problem: Some(problem.to_owned()), present, corosync, ..Report::default() }.with_risks(None)
+    /// Creates a report with the reason why the CIB is not available.
+    pub(crate) fn of_problem(problem: &Unanswered, survey: Option<&Survey>, corosync: Option<Corosync>) -> Report {
+        let verdict = Verdict::unknown(problem, survey);
+        Report { problem: Some(problem.to_string()), present: verdict.clone(), verdict, corosync, ..Report::default() }
     }
 
-    /// Completes the verdict with the result of a check, if there is one.
-    pub(crate) fn with_risks(self, risks: Option<&Risks>) -> Report {
+    /// Creates the report of a service that has not heard from all sources yet.
+    pub(crate) fn connecting() -> Report {
+        Report::of_problem(&Unanswered(Source::Cib, Silence::Failed("connecting".to_owned())), None, None)
+    }
+
+    /// Completes the verdict with the result of a check.
+    pub(crate) fn with_risks(self, risks: &Risks) -> Report {
         Report { verdict: self.present.clone().with_risks(risks), ..self }
     }
 
-    /// Adds why the CIB manager cannot write the CIB, if there is a reason.
-    pub(crate) fn with_write_failure(mut self, reason: Option<&str>) -> Report {
-        if let Some(reason) = reason {
-            self.present.add_write_failure(reason);
-            self.verdict.add_write_failure(reason);
-        }
-        self
-    }
-
-    /// Creates a report from a CIB in the newest schema.
+    /// Creates a report from a CIB in the newest schema. `unsaved` is why the CIB manager cannot write that.
     pub(crate) fn of(
         cib: Document,
         now: DateTime,
-        fencing: Vec<HistoryEntry>,
+        survey: &Survey,
         agent_runs: &[Observation],
         corosync: Option<Corosync>,
+        unsaved: Option<&str>,
     ) -> Report {
         let cib_size = cib.text(cib.root(), Form::Compact).len();
         let status = Status::read(input_of(cib, now));
@@ -197,24 +245,13 @@ impl Report {
         let operations = OperationEntry::all_below(cib, cib.root());
         let running = status.resources.ids().filter_map(|rsc| {
             let (task, node) = status[rsc].pending.as_ref()?;
-            Some((task.name().to_owned(), status.resources.printable_id(rsc).to_owned(), status[*node].name.clone()))
+            let resource = status.resources.printable_id(rsc).to_owned();
+            Some(Running { task: task.name().to_owned(), resource, node: status[*node].name.clone() })
         });
-        let running: Vec<_> = running.collect();
-        let links = corosync.iter().flat_map(|corosync| &corosync.links).filter(|link| link.is_faulty);
-        let faulty_links: Vec<(usize, &str)> = links.map(|link| (link.number, link.address.as_str())).collect();
-        let network_faults = corosync.as_ref().map_or(&[][..], |corosync| &corosync.faults);
-        let is_quorum_device_silent = corosync.as_ref().is_some_and(|corosync| corosync.facts.votes.is_device_silent);
-        let reach = Reach {
-            fencing: &fencing,
-            agent_runs,
-            faulty_links: &faulty_links,
-            members: corosync.as_ref().map_or(0, |corosync| corosync.members.len()),
-            network_faults,
-            is_quorum_device_silent,
-        };
-        let present = Verdict::of(&status, reach);
+        let mut present = Verdict::of(&status, survey, agent_runs);
+        unsaved.into_iter().for_each(|reason| present.add_write_failure(reason));
         Report {
-            verdict: present.clone().with_risks(None),
+            verdict: present.clone().with_risks(&Risks::default()),
             present,
             problem: None,
             name: status.options.all.configured(CLUSTER_NAME).unwrap_or("cluster").to_owned(),
@@ -224,23 +261,23 @@ impl Report {
             is_in_maintenance: status.options.maintenance_mode,
             version: cibs::version(cib),
             cib_size,
-            configured_at: field("cib-last-written").and_then(|text| parse_time(text, &now)),
+            configured_at: field("cib-last-written").and_then(parse_time),
             last_result_at: operations.filter_map(OperationEntry::changed_at).max(),
             nodes: read_nodes(&status, &shown),
             resources: read_resources(&status, &shown),
-            running,
+            running: running.collect(),
             failures: read_failures(&status),
             fail_counts: read_fail_counts(&status),
             locations: read_locations(input),
-            fencing,
+            fencing: survey.surroundings().fencing.clone(),
             corosync,
             took: Duration::ZERO,
         }
     }
 
-    /// Returns the number of nodes that have a flag such as `online`, and the number of all nodes.
-    pub(crate) fn node_counts(&self, flag: &str) -> (usize, usize) {
-        (self.nodes.iter().filter(|node| node.flags.get(flag) == Some(&true)).count(), self.nodes.len())
+    /// Returns the number of online nodes, and the number of all nodes.
+    pub(crate) fn node_counts(&self) -> (usize, usize) {
+        (self.nodes.iter().filter(|node| node.flags.online).count(), self.nodes.len())
     }
 
     /// Returns the resources, with the instances of a clone in one row.
@@ -254,9 +291,9 @@ impl Report {
             }
             let marks = [
                 (resource.is_unclean, " UNCLEAN"),
-                (resource.flags["failed"], " FAILED"),
-                (resource.flags["blocked"], " BLOCKED"),
-                (resource.flags["orphaned"], " ORPHANED"),
+                (resource.flags.failed, " FAILED"),
+                (resource.flags.blocked, " BLOCKED"),
+                (resource.flags.orphaned, " ORPHANED"),
                 (resource.is_disabled, " (disabled)"),
                 (!resource.is_managed, " (not managed)"),
             ];
@@ -274,25 +311,16 @@ impl Report {
 }
 
 /// Reads a time such as `Thu Dec 24 05:51:17 2026`.
-fn parse_time(text: &str, now: &DateTime) -> Option<i64> {
+fn parse_time(text: &str) -> Option<i64> {
     const MONTHS: [&str; 12] = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
     let [_, month, day, time, year] = text.split_whitespace().collect::<Vec<_>>()[..] else { return None };
     let month = MONTHS.iter().position(|name| *name == month)? + 1;
-    DateTime::parse(&format!("{year}-{month:02}-{day:0>2} {time}"), now).map(|time| time.timestamp())
+    crate::text::parse_local(&format!("{year}-{month:02}-{day:0>2} {time}"))
 }
 
 /// Returns an element's attribute, or an empty string if it is missing.
 fn attribute_text(document: &Document, node: Element, name: &str) -> String {
     document.attribute(node, name).unwrap_or_default().to_owned()
-}
-
-/// Returns for each pair in `names` whether the attribute with the second name is `true`, under the first name.
-fn read_flags<const N: usize>(
-    document: &Document,
-    node: Element,
-    names: [(&'static str, &str); N],
-) -> BTreeMap<&'static str, bool> {
-    names.into_iter().map(|(name, attribute)| (name, document.attribute(node, attribute) == Some("true"))).collect()
 }
 
 /// Returns the elements in the root's child with this name. Returns none if that child is missing.
@@ -303,7 +331,7 @@ fn section_elements(document: &Document, name: &str) -> impl Iterator<Item = Ele
 /// Returns all nodes with their flags and attributes. `shown` is the state of the cluster as `crm_mon` prints it in
 /// XML.
 fn read_nodes(status: &Status, shown: &Document) -> Vec<Node> {
-    let attributes_of = |name: &str| -> Vec<(String, String)> {
+    let attributes_of = |name: &str| -> BTreeMap<String, String> {
         let of_node =
             section_elements(shown, "node_attributes").filter(|node| shown.attribute(*node, "name") == Some(name));
         let attributes = of_node.flat_map(|node| shown.elements(node));
@@ -316,17 +344,13 @@ fn read_nodes(status: &Status, shown: &Document) -> Vec<Node> {
     };
     let read = |node: Element| {
         let name = attribute_text(shown, node, "name");
-        let names =
-            ["online", "standby", "standby_onfail", "maintenance", "pending", "unclean", "shutdown", "expected_up"];
-        let mut flags = read_flags(shown, node, names.map(|name| (name, name)));
-        flags.insert("dc", shown.attribute(node, "is_dc") == Some("true"));
         Node {
             state: status.nodes.find(&name).map_or("unknown", |node| status[node].state()),
             attributes: attributes_of(&name),
             kind: attribute_text(shown, node, "type"),
             resource_count: attribute_text(shown, node, "resources_running"),
+            flags: NodeFlags::read(shown, node),
             name,
-            flags,
         }
     };
     section_elements(shown, "nodes").map(read).collect()
@@ -346,14 +370,13 @@ fn read_resources(status: &Status, shown: &Document) -> Vec<Resource> {
         let id = attribute_text(shown, element, "id");
         let (group, clone) = match shown.name(element) {
             Some("resource") => {
-                let names = ["active", "orphaned", "blocked", "failed", "failure_ignored"].map(|name| (name, name));
                 let described = cib.with_id(&id).first().and_then(|element| cib.attribute(*element, "description"));
                 let resource = Resource {
                     agent: attribute_text(shown, element, "resource_agent"),
                     role: attribute_text(shown, element, "role"),
                     is_managed: shown.attribute(element, "managed") == Some("true"),
                     is_disabled: disabled.contains(id.as_str()),
-                    flags: read_flags(shown, element, names),
+                    flags: ResourceFlags::read(shown, element),
                     description: core_secrets::shown("", described.unwrap_or_default()).to_owned(),
                     node: String::new(),
                     is_unclean: false,
@@ -389,6 +412,7 @@ fn read_failures(status: &Status) -> Vec<Failure> {
         resource: status.resources.printable_id(failure.rsc).to_owned(),
         operation: failure.entry.key.clone(),
         node: status[failure.node].name.clone(),
+        code: failure.entry.code,
         result: ocf::describe(failure.entry.code),
         reason: failure.entry.exit_reason.clone(),
         at: failure.entry.changed.filter(|time| *time > 0),
@@ -456,9 +480,23 @@ pub(crate) mod tests {
     /// A cluster of two nodes with a failed resource, a clone in a group's place, and texts that look like markup.
     pub(crate) const CIB: &str = include_str!("../../../../tests/components/tests/cluster_status/cib.xml");
 
+    /// Returns the report on a cluster whose sources all answer.
+    pub(crate) fn report_on(cib: Document, now: DateTime, corosync: Option<Corosync>) -> Report {
+        let answers = core_diagnosis::Answers {
+            corosync: Ok(corosync.clone().map(|state| state.facts)),
+            daemons: [const { Ok(()) }; 4],
+            fencing: Ok(Vec::new()),
+            reports: Ok(Vec::new()),
+            defects: [const { Ok(Vec::new()) }; 2],
+            sbd: Ok(None),
+            accepted: Ok(Default::default()),
+        };
+        Report::of(cib, now, &Survey::new(answers, None), &[], corosync, None)
+    }
+
     pub(crate) fn report() -> Report {
         let cib = Document::parse(CIB, Limits::default()).expect("valid XML");
-        Report::of(cib, DateTime::from_timestamp(1_700_000_100), Vec::new(), &[], None)
+        report_on(cib, DateTime::from_timestamp(1_700_000_100), None)
     }
 
     #[test]
@@ -470,8 +508,8 @@ pub(crate) mod tests {
             // without a fence device, nothing would be stopped
             .replace(r#"stonith-enabled" value="true"#, r#"stonith-enabled" value="false"#);
         let cib = Document::parse(&text, Limits::default()).expect("valid XML");
-        let report = Report::of(cib, DateTime::from_timestamp(1_700_000_100), Vec::new(), &[], None);
-        assert_eq!(report.running, [("start".to_owned(), "dlm".to_owned(), "n1".to_owned())]);
+        let report = report_on(cib, DateTime::from_timestamp(1_700_000_100), None);
+        assert_eq!(report.running, [Running { task: "start".into(), resource: "dlm".into(), node: "n1".into() }]);
         assert_eq!(report.verdict.planned, ["Stop web ( n1 ) due to node availability"]);
     }
 

@@ -5,9 +5,14 @@
 
 use crate::{
     corosync::{self, Corosync, Peer, Session},
+    daemons::ANSWER_TIMEOUT,
     journal,
 };
-use core_diagnosis::journal::{Millis, Sample, Sentry};
+use core_cib_model::values::to_millis;
+use core_diagnosis::{
+    Answer, Silence, Source, Unanswered,
+    journal::{Millis, Sample, Sentry, Sign},
+};
 use core_types::CsError;
 use std::{
     sync::mpsc::{RecvTimeoutError, SyncSender, sync_channel},
@@ -25,24 +30,34 @@ const TICK_INTERVAL: Duration = Duration::from_millis(850);
 /// Interval at which the whole state is read while neither the membership nor a link changes.
 const STATE_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Starts the threads, which run until the program exits. Returns the state, which is `None` while Corosync does not answer.
-pub(crate) fn start(journal: journal::Shared) -> watch::Receiver<Option<Corosync>> {
+/// Difference between the wall clock and the monotonic one that counts as a step.
+const STEP_MIN: Millis = 1000;
+
+/// A sample, with the whole state if that was read, or with the reason why it cannot be.
+type Reading = (Sample, Option<Result<Corosync, Silence>>);
+
+/// Starts the threads, which run until the program exits. Returns the state.
+pub(crate) fn start(journal: journal::Shared) -> watch::Receiver<Answer<Corosync>> {
     let (sender, samples) = sync_channel(1);
     thread::spawn(move || {
         loop {
-            let is_busy = send_samples(&sender) == Err(CsError::TryAgain);
-            if sender.send((if is_busy { Sample::Busy } else { Sample::Absent }, None)).is_err() {
+            let reading = match send_samples(&sender) {
+                Ok(()) | Err(CsError::TryAgain) => (Sample::Busy, None),
+                Err(error) => (Sample::Absent, Some(Err(corosync::silence_of(error)))),
+            };
+            if sender.send(reading).is_err() {
                 return;
             }
             thread::sleep(SAMPLE_INTERVAL);
         }
     });
 
-    let (states, receiver) = watch::channel(None);
+    let (states, receiver) = watch::channel(Err(Unanswered(Source::Corosync, Silence::Timeout)));
     thread::spawn(move || {
         let mut sentry = Sentry::default();
         let mut elapsed = Duration::ZERO;
         let mut answered_at = Duration::ZERO;
+        let mut clocks = (Instant::now(), journal::now());
         loop {
             // Time spent waiting for the journal's lock is no pause of the host, so only this wait counts.
             let begin = Instant::now();
@@ -56,10 +71,15 @@ pub(crate) fn start(journal: journal::Shared) -> watch::Receiver<Option<Corosync
             if matches!(sample, Some(Sample::State { .. })) {
                 answered_at = elapsed;
             }
-            if state.is_some() {
-                states.send_replace(state);
-            } else if sample == Some(Sample::Absent) || elapsed - answered_at > corosync::TIMEOUT {
-                states.send_if_modified(|state| state.take().is_some());
+            if let Some(state) = state.or((elapsed - answered_at > ANSWER_TIMEOUT).then_some(Err(Silence::Timeout))) {
+                let state = state.map_err(|silence| Unanswered(Source::Corosync, silence));
+                states.send_if_modified(|known| std::mem::replace(known, state) != *known);
+            }
+
+            let (instant, time) = std::mem::replace(&mut clocks, (Instant::now(), journal::now()));
+            let step = clocks.1 - time - Millis::from(to_millis(clocks.0 - instant));
+            if step.abs() > STEP_MIN {
+                journal.note(Sign::ClockStepped(step));
             }
             for sign in sentry.tick(sample, elapsed.as_millis().try_into().unwrap_or(Millis::MAX)) {
                 journal.note(sign);
@@ -70,7 +90,7 @@ pub(crate) fn start(journal: journal::Shared) -> watch::Receiver<Option<Corosync
 }
 
 /// Connects to Corosync, and sends samples until a call fails. A sample comes with the whole state if that was read.
-fn send_samples(sender: &SyncSender<(Sample, Option<Corosync>)>) -> Result<(), CsError> {
+fn send_samples(sender: &SyncSender<Reading>) -> Result<(), CsError> {
     let mut session = Session::connect()?;
     loop {
         let read_at = Instant::now();
@@ -78,7 +98,7 @@ fn send_samples(sender: &SyncSender<(Sample, Option<Corosync>)>) -> Result<(), C
         let (name, peers) = (corosync::local_name(Some(&state)), state.peers.clone());
         let interval = SAMPLE_INTERVAL / if state.facts.detection < QUICK_DETECTION { 2 } else { 1 };
 
-        let mut unsent = Some(state);
+        let mut unsent = Some(Ok(state));
         let mut pause = session.read_pause()?;
         loop {
             let asked_at = Instant::now();

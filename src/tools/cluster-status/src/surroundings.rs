@@ -1,24 +1,31 @@
-//! Collects what a check needs from this host: sbd's settings, the metadata of agents, and the accepted findings.
+//! Asks all sources about the running cluster, and reads the metadata of agents.
 
 use crate::{
-    corosync::Corosync,
+    cibs,
+    corosync::{self, Corosync},
+    daemons,
     disks::{Disks, sbd_configuration},
-    fencer,
-    verify::exchange,
+    stored,
 };
 use core_agents::{AgentDescription, Class, ocf_variables};
-use core_diagnosis::{Accepted, DlmProtocol, Sbd, Surroundings};
-use core_types::paths::FENCE_AGENTS;
+use core_diagnosis::{
+    Accepted, Answer, Answers, DlmProtocol, NodeReport, Sbd, Silence, Source, Surroundings, Survey, Unanswered,
+    Variables, verify::PACEMAKER_SETTINGS,
+};
+use core_types::paths::{FENCE_AGENTS, STATE};
 use core_xml::Document;
 use std::{
     collections::BTreeSet,
     fs,
     io::{self, ErrorKind, Write},
+    path::Path,
     process::Stdio,
     time::Duration,
 };
 use tokio::{process::Command, task::JoinSet, time::timeout};
 
+/// Time after which what was read about agents and sbd's disks is read again, and the service repeats its check.
+pub(crate) const REFRESH_INTERVAL: Duration = Duration::from_secs(300);
 /// Time limit for an agent's metadata.
 const METADATA_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum number of agents that run at the same time.
@@ -30,41 +37,82 @@ const DLM_PROTOCOL: &str = "/sys/kernel/config/dlm/cluster/protocol";
 /// The file with the accepted findings.
 const ACCEPTED: &str = "/etc/cluster-status.accepted";
 
-/// Returns the accepted findings. The error is a text for users.
-pub(crate) fn read_accepted() -> Result<Accepted, String> {
+/// Returns the variables that Pacemaker's daemons get from their files.
+pub(crate) fn pacemaker_settings() -> Variables {
+    Variables::parse(PACEMAKER_SETTINGS.iter().filter_map(|path| fs::read(path).ok()))
+}
+
+pub(crate) fn read_accepted() -> Answer<Accepted> {
     let accepted = match fs::read(ACCEPTED) {
         Ok(content) => Accepted::parse(&content),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(Accepted::default()),
         Err(error) => Err(error.to_string()),
     };
-    accepted.map_err(|reason| format!("{ACCEPTED}: {reason}"))
+    accepted.map_err(|reason| Unanswered(Source::Accepted, Silence::Failed(format!("{ACCEPTED}: {reason}"))))
 }
 
-/// Returns the accepted findings. If their file cannot be used, says so and accepts none.
-pub(crate) fn accepted_or_none() -> Accepted {
-    read_accepted().unwrap_or_else(|error| {
-        sys_os::print_error(format_args!("cluster-status: {}\n", core_status::printable(&error)));
-        Accepted::default()
-    })
+async fn read_sbd(disks: &Disks) -> Answer<Option<Sbd>> {
+    let Some(configuration) = sbd_configuration() else { return Ok(None) };
+    let devices = disks.state(REFRESH_INTERVAL).await.sbd.and_then(|answer| answer.found);
+    let reason = "this user may not open it, and cluster-status-sbd.socket does not answer";
+    let devices = devices.ok_or(Unanswered(Source::Sbd, Silence::Failed(reason.to_owned())))?;
+    Ok(Some(Sbd { watchdog_timeout: configuration.get("SBD_WATCHDOG_TIMEOUT").map(str::to_owned), devices }))
 }
 
-/// Returns the surroundings of the running cluster, without any agent.
-pub(crate) async fn of_host(corosync: Option<&Corosync>, disks: &Disks) -> Surroundings {
-    let mut sbd = None;
-    if let Some(configuration) = sbd_configuration() {
-        let devices = disks.state().await.sbd.and_then(|answer| answer.found).unwrap_or_default();
-        sbd = Some(Sbd { watchdog_timeout: configuration.get("SBD_WATCHDOG_TIMEOUT").map(str::to_owned), devices });
+/// Asks all sources but the CIB manager and Corosync. `journal` is the service's directory.
+pub(crate) async fn ask_all(has_dc: bool, corosync: &Answer<Corosync>, disks: &Disks, journal: &Path) -> Answers {
+    let ((is_remote, daemons), fencing, reports, sbd) = tokio::join!(
+        daemons::greet_all(has_dc),
+        daemons::read_fencings(),
+        daemons::read_attribute(NodeReport::ATTRIBUTE),
+        read_sbd(disks)
+    );
+    let defects = [journal, Path::new(STATE)].map(|directory| {
+        let path = directory.join(Survey::DEFECTS);
+        stored::read(&path)
+            .map_err(|error| Unanswered(Source::Defects, Silence::Failed(format!("{}: {error}", path.display()))))
+    });
+    let corosync = if is_remote { Ok(None) } else { corosync.clone().map(|state| Some(state.facts)) };
+    Answers { corosync, daemons, fencing, reports, defects, sbd, accepted: read_accepted() }
+}
+
+/// Stores the known defects in a directory, so that they outlast the attribute daemons.
+pub(crate) fn keep_defects(survey: &Survey, directory: &Path) {
+    if let Some(content) = survey.defects() {
+        let _ignored = stored::write(directory, Survey::DEFECTS, &content); // other users and nodes store them, too
     }
+}
+
+/// Returns whether a CIB names a DC.
+pub(crate) fn has_dc(cib: &Document) -> bool {
+    cib.attribute(cib.root(), "dc-uuid").is_some_and(|id| !id.is_empty())
+}
+
+/// What a command knows about the running cluster.
+pub(crate) struct Cluster {
+    /// The CIB as it is stored.
+    pub(crate) cib: Answer<Document>,
+    pub(crate) corosync: Option<Corosync>,
+    pub(crate) survey: Survey,
+}
+
+impl Cluster {
+    /// Asks each source once.
+    pub(crate) async fn ask(journal: &Path) -> Cluster {
+        let (cib, corosync) = tokio::join!(cibs::query(), corosync::read());
+        let answers = ask_all(cib.as_ref().is_ok_and(has_dc), &corosync, &Disks::default(), journal).await;
+        let survey = Survey::new(answers, None);
+        keep_defects(&survey, Path::new(STATE));
+        Cluster { cib, corosync: corosync.ok(), survey }
+    }
+}
+
+/// Returns what a check of the running cluster needs, without any agent.
+pub(crate) fn of_survey(survey: &Survey) -> Surroundings {
     let dlm = fs::read(DLM_PROTOCOL)
         .ok()
         .map(|text| if text.starts_with(b"1") { DlmProtocol::Sctp } else { DlmProtocol::Tcp });
-    Surroundings { corosync: corosync.map(|corosync| corosync.facts.clone()), sbd, dlm, ..Surroundings::default() }
-}
-
-/// Does the same as [`of_host`], and asks the daemons for the results of `verify` and the fencing history.
-pub(crate) async fn of_cluster(corosync: Option<&Corosync>, disks: &Disks) -> Surroundings {
-    let (host, reports, fencing) = tokio::join!(of_host(corosync, disks), exchange::read(), fencer::read_history());
-    Surroundings { reports, fencing: fencing.unwrap_or_default(), ..host }
+    Surroundings { dlm, ..survey.surroundings().clone() }
 }
 
 /// Adds the metadata of a CIB's OCF and fence agents that is still missing. An agent that gives none counts as one without advice.

@@ -2,8 +2,8 @@
 
 use crate::{
     preflight::{Preflight, SCOPE},
-    questions::{Checked, Previewed, describe_outlook},
-    report::Report,
+    questions::{Checked, Planned, Previewed, describe_outlook},
+    report::{Report, Running},
     text::{count, time},
     verify::{
         Verified,
@@ -20,7 +20,7 @@ const YELLOW: &str = "1;33";
 const RED: &str = "1;31";
 const PLAIN: &str = "";
 
-/// Number of assumptions that are shown for the loss of a node. The JSON has all.
+/// Number of assumptions that are shown for the loss of a node, or for a change. The JSON has all.
 const ASSUMPTIONS_SHOWN: usize = 5;
 
 fn colour_of(certainty: Certainty) -> &'static str {
@@ -106,6 +106,13 @@ impl Lines {
         self.add_findings(&findings.iter().map(with_id).collect::<Vec<_>>());
     }
 
+    fn add_assumptions(&mut self, indent: &str, all: &[String]) {
+        all.iter().take(ASSUMPTIONS_SHOWN).for_each(|doubt| self.add(&format!("{indent}{doubt}")));
+        if all.len() > ASSUMPTIONS_SHOWN {
+            self.add(&format!("{indent}and {} more", all.len() - ASSUMPTIONS_SHOWN));
+        }
+    }
+
     fn add_readiness(&mut self, readiness: &Readiness) {
         self.section("Readiness of nodes");
         describe_nodes(readiness).for_each(|line| self.add(&format!("  {line}")));
@@ -139,7 +146,7 @@ impl Terminal {
     pub(crate) fn overview(self, report: &Report) -> String {
         let mut lines = self.lines();
         if report.problem.is_none() {
-            let (online, all) = report.node_counts("online");
+            let (online, all) = report.node_counts();
             let summary = format!(": {online} of {all} nodes online, DC {}", report.dc.as_deref().unwrap_or("none"));
             lines.add_pieces(&[(BOLD, &report.name), (PLAIN, &summary)]);
         }
@@ -165,7 +172,7 @@ impl Terminal {
         report
             .running
             .iter()
-            .for_each(|(task, resource, node)| lines.add(&format!("  now: {task} of {resource} on {node}")));
+            .for_each(|Running { task, resource, node }| lines.add(&format!("  now: {task} of {resource} on {node}")));
         report.verdict.planned.iter().for_each(|change| lines.add(&format!("  next: {change}")));
         lines.section("Failures");
         for failure in &report.failures {
@@ -203,10 +210,7 @@ impl Terminal {
             let text = format!("  {}: {} ", outlook.fault.node(), describe_outlook(outlook));
             lines.add_pieces(&[(PLAIN, &text), (colour_of(certainty), &format!("({})", certainty.name()))]);
             if has_results && certainty == Certainty::NotTested {
-                outlook.assumptions.iter().take(ASSUMPTIONS_SHOWN).for_each(|doubt| lines.add(&format!("    {doubt}")));
-                if outlook.assumptions.len() > ASSUMPTIONS_SHOWN {
-                    lines.add(&format!("    and {} more", outlook.assumptions.len() - ASSUMPTIONS_SHOWN));
-                }
+                lines.add_assumptions("    ", &outlook.assumptions);
             }
         }
         if has_results {
@@ -246,13 +250,15 @@ impl Terminal {
     }
 
     /// Returns the effects of a change. `exceeded` is the limit of disruptions if there are more.
-    pub(crate) fn preview(self, previewed: &Previewed, exceeded: Option<usize>) -> String {
-        let (mut lines, preview) = (self.lines(), &previewed.preview);
-        lines.add_pieces(&[(BOLD, &previewed.headline())]);
+    pub(crate) fn plan(self, planned: &Planned, exceeded: Option<usize>) -> String {
+        let (mut lines, preview) = (self.lines(), &planned.preview);
+        lines.add_pieces(&[(BOLD, &planned.headline())]);
         if let Some(limit) = exceeded {
             lines.add_pieces(&[(RED, &format!("That is more than --max-disruptions {limit} allows."))]);
         }
-        lines.add_verdict(&previewed.verdict);
+        lines.add_findings(&preview.findings());
+        lines.section("Not tested");
+        lines.add_assumptions("  ", &preview.assumptions);
         lines.section("Changes");
         preview.edits.iter().for_each(|edit| lines.add(&format!("  {edit}")));
         lines.section("Disruptions");
@@ -261,6 +267,18 @@ impl Terminal {
         lines.add_disruptions(&preview.pending);
         lines.section("Operations");
         preview.calls.iter().for_each(|call| lines.add(&format!("  {call}")));
+        lines.text
+    }
+
+    /// Returns what a check adds to [`Terminal::plan`].
+    pub(crate) fn preview(self, planned: &Planned, previewed: &Previewed) -> String {
+        let (mut lines, shown) = (self.lines(), planned.preview.findings());
+        let mut verdict = previewed.verdict.clone();
+        verdict.findings.retain(|finding| !shown.contains(finding));
+        if verdict.severity() > Severity::Ok || shown.is_empty() {
+            lines.section("After the change");
+            lines.add_verdict(&verdict);
+        }
         lines.section("The check no longer finds");
         previewed.better.iter().for_each(|finding| lines.add(&format!("  {}", finding.text)));
         lines.text

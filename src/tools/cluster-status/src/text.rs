@@ -1,15 +1,18 @@
 //! Formats times and numbers for users.
 
+use core_cib_model::values::DateTime;
+use serde::{Serialize, Serializer};
+
 /// Formats seconds since 1970 in this node's time zone, such as `2026-12-24 06:01:02`. Returns an empty string for
 /// negative times.
 pub(crate) fn time(seconds: i64) -> String {
     u64::try_from(seconds).map_or_else(|_| String::new(), |seconds| sys_os::format_time("%Y-%m-%d %H:%M:%S", seconds))
 }
 
-/// Returns `at 06:01:02`, with the date before it unless that is today's.
-pub(crate) fn at_time(seconds: i64) -> String {
-    let text = clock(seconds.saturating_mul(1000));
-    text.split_once(' ').map_or_else(|| format!("at {text}"), |(date, clock)| format!("on {date} at {clock}"))
+/// Parses a time in this node's time zone into seconds since 1970. The zone's offset is the one of that time, not today's.
+pub(crate) fn parse_local(text: &str) -> Option<i64> {
+    let guess = DateTime::parse(text, &sys_cib::now())?.timestamp();
+    Some(DateTime::parse(text, &sys_cib::local(guess))?.timestamp())
 }
 
 /// Formats milliseconds since 1970 as `06:01:02`, with the date before it unless that is today's.
@@ -27,4 +30,13 @@ pub(crate) fn seconds(millis: i64) -> f64 {
 /// Returns a number with its noun, such as `1 node` or `2 nodes`.
 pub(crate) fn count(number: usize, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
+/// Returns a text unless it is empty.
+pub(crate) fn optional(text: &str) -> Option<&str> {
+    Some(text).filter(|text| !text.is_empty())
+}
+
+pub(crate) fn empty_as_null<S: Serializer>(text: &str, to: S) -> Result<S::Ok, S::Error> {
+    optional(text).serialize(to)
 }

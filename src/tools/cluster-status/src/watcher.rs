@@ -5,27 +5,26 @@
 
 use crate::{
     bulletins,
-    cibs::{self, ANSWER_TIMEOUT, BUFFER, HANGING, NAME, NOT_RUNNING, Upgrader, input_of},
+    cibs::{self, Upgrader, input_of},
     corosync::{self, Corosync},
+    daemons::{self, ANSWER_TIMEOUT, BUFFER, NAME},
     disks::Disks,
     events::{Event, Incidents, Notice},
-    fence_log::{FenceLog, logged_runs, recorded_runs},
-    fencer, journal,
-    questions::{self, Checked},
+    fence_log::{FenceLog, recorded_runs},
+    journal,
+    processes::Children,
+    questions::Checked,
     report::Report,
-    surroundings,
-    verify::exchange,
+    stored::{self, LatestCheck},
+    surroundings::{self, REFRESH_INTERVAL},
 };
 use core_cib::Update;
 use core_cib_model::values::to_millis;
 use core_diagnosis::{
-    Check, Surroundings,
+    Answer, Check, Risks, Silence, Source, Surroundings, Survey, Unanswered,
     journal::{Moment, Observation, Recorder, Sign, read_agent_runs},
 };
-use core_messages::{
-    cib::Notification,
-    fencer::{HistoryEntry, State},
-};
+use core_messages::{cib::Notification, fencer::HistoryEntry};
 use core_xml::Document;
 use std::{
     cell::RefCell,
@@ -38,7 +37,8 @@ use std::{
 use sys_os::thread_time;
 use sys_pacemaker_daemon::Cib;
 use tokio::{
-    sync::{Notify, broadcast, mpsc, oneshot, watch},
+    sync::{Notify, broadcast, watch},
+    task::spawn_blocking,
     time::{sleep, timeout},
 };
 
@@ -46,6 +46,8 @@ use tokio::{
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Interval at which the CIB manager must answer.
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
+/// Interval at which the other sources are asked. Most of them send no notifications.
+const SURVEY_INTERVAL: Duration = Duration::from_secs(5);
 /// Ratios of a pause to the CPU time of the work before it, for reports and for checks. Together they use 4 % of a core at most.
 const REPORT_PAUSE_FACTOR: u32 = 60;
 const CHECK_PAUSE_FACTOR: u32 = 45;
@@ -64,6 +66,8 @@ pub(crate) struct View {
     pub(crate) report: Arc<Report>,
     /// The last check, if there is one.
     pub(crate) checked: Option<Arc<Checked>>,
+    /// What the sources have last said.
+    pub(crate) survey: Option<Arc<Survey>>,
     /// The last events as sentences, the newest first, each with its time in seconds since 1970.
     pub(crate) recent: VecDeque<(i64, String)>,
     /// What is wrong with the journal's files.
@@ -90,7 +94,6 @@ pub(crate) struct Viewer {
     pub(crate) disks: Arc<Disks>,
     pub(crate) journal: journal::Shared,
     events: broadcast::Sender<Arc<Notice>>,
-    cib_requests: mpsc::Sender<oneshot::Sender<Document>>,
 }
 
 impl Viewer {
@@ -103,28 +106,20 @@ impl Viewer {
     pub(crate) fn events(&self) -> broadcast::Receiver<Arc<Notice>> {
         self.events.subscribe()
     }
-
-    /// Returns the current CIB in the newest schema, if there is one.
-    pub(crate) async fn cib(&self) -> Option<Document> {
-        let (answer, cib) = oneshot::channel();
-        self.cib_requests.send(answer).await.ok()?;
-        cib.await.ok()
-    }
 }
 
 /// The cluster as far as it is known.
 #[derive(Debug, Default)]
 struct Known {
     /// Why the copy of the CIB is not current, if it is not. `None` also before the first attempt to connect.
-    problem: Option<&'static str>,
+    problem: Option<Unanswered>,
     /// The version of the last CIB.
     version: String,
     /// Why the CIB manager's last write has failed.
     unsaved: Option<String>,
-    fencing: Vec<HistoryEntry>,
+    survey: Option<Arc<Survey>>,
     agent_runs: Vec<Observation>,
     corosync: Option<Corosync>,
-    reports: exchange::Reports,
     incidents: Incidents,
     recent: VecDeque<(i64, String)>,
 }
@@ -135,7 +130,6 @@ pub(crate) struct Watcher {
     views: watch::Sender<Arc<View>>,
     events: broadcast::Sender<Arc<Notice>>,
     disks: Arc<Disks>,
-    cib_requests: RefCell<mpsc::Receiver<oneshot::Sender<Document>>>,
     known: RefCell<Known>,
     /// It has the copy of the CIB.
     recorder: RefCell<Recorder>,
@@ -146,45 +140,17 @@ pub(crate) struct Watcher {
     lost: Notify,
     /// Notified when a fencing has ended.
     fenced: Notify,
-}
-
-/// Returns a report of the cluster as it is now. `journal` is the directory of the service's journal.
-pub(crate) async fn report_once(upgrader: &Upgrader, journal: &Path) -> Report {
-    let (cib, unsaved, corosync) = tokio::join!(cibs::query(), cibs::write_failure(), corosync::read());
-    let cib = match cib {
-        Ok(cib) => upgrader.upgrade(cib),
-        Err(problem) => return Report::of_problem(&problem, corosync),
-    };
-
-    let mut found = surroundings::of_cluster(corosync.as_ref(), &Disks::default()).await;
-    found.accepted = surroundings::accepted_or_none();
-    surroundings::add_fence_agents(&mut found, &cib).await;
-    let risks = questions::find_risks(input_of(cib.clone(), sys_cib::now()), &found);
-
-    let mut runs = Vec::new();
-    if found.fencing.iter().any(|entry| entry.state == State::Failed) {
-        runs = recorded_runs(&journal::StoredJournal::read(journal).journal);
-        runs.extend(logged_runs(&found.fencing, &cib, &corosync::local_name(corosync.as_ref())));
-    }
-    Report::of(cib, sys_cib::now(), found.fencing, &runs, corosync)
-        .with_write_failure(unsaved.as_deref())
-        .with_risks(risks.as_ref())
+    /// Notified when the last survey is known to be outdated.
+    outdated: Notify,
 }
 
 impl Watcher {
     /// Creates a watcher that continues a journal, and what its viewers use.
     pub(crate) fn new(upgrader: Upgrader, journal: journal::Shared) -> (Watcher, Viewer) {
-        let report = Arc::new(Report::of_problem("Connecting to the cluster", None));
+        let report = Arc::new(Report::connecting());
         let (views, receiver) = watch::channel(Arc::new(View { report, ..View::default() }));
-        let (cib_requests, request_receiver) = mpsc::channel(1);
         let (events, disks) = (broadcast::channel(EVENTS_MAX).0, Arc::<Disks>::default());
-        let viewer = Viewer {
-            views: receiver,
-            disks: disks.clone(),
-            journal: journal.clone(),
-            events: events.clone(),
-            cib_requests,
-        };
+        let viewer = Viewer { views: receiver, disks: disks.clone(), journal: journal.clone(), events: events.clone() };
         let recorder = {
             let stored = journal.lock();
             Recorder::new(&stored.journal, stored.last_seen)
@@ -194,13 +160,13 @@ impl Watcher {
             views,
             events,
             disks,
-            cib_requests: RefCell::new(request_receiver),
             known: RefCell::default(),
             recorder: RefCell::new(recorder),
             journal,
             changes: watch::Sender::new(()),
             lost: Notify::new(),
             fenced: Notify::new(),
+            outdated: Notify::new(),
         };
         (watcher, viewer)
     }
@@ -210,16 +176,15 @@ impl Watcher {
         tokio::join!(self.follow_cib(), self.follow_fencing());
     }
 
-    /// Sends events and publishes views for ever. `corosync` has the state of Corosync.
-    pub(crate) async fn publish(&self, corosync: watch::Receiver<Option<Corosync>>) {
+    /// Sends events and publishes views for ever. `corosync` has the state of Corosync, and `directory` is the journal's.
+    pub(crate) async fn publish(&self, corosync: watch::Receiver<Answer<Corosync>>, directory: &Path) {
         tokio::join!(
             self.publish_reports(),
-            self.publish_checks(),
+            self.publish_checks(directory),
             self.follow(),
             self.gather_evidence(),
-            self.follow_corosync(corosync),
-            exchange::follow(|reports| self.update(|known| known.reports = reports)),
-            self.answer_cib_requests()
+            self.follow_corosync(corosync.clone()),
+            self.repeat_survey(corosync, directory)
         );
     }
 
@@ -233,7 +198,7 @@ impl Watcher {
     fn record<T>(&self, pass: impl FnOnce(&mut Recorder, Moment<'_>) -> T) -> T {
         let detection =
             self.known.borrow().corosync.as_ref().map(|corosync| to_millis(corosync.facts.detection).into());
-        let read = |cib: &Document| input_of(self.upgrader.upgrade(cib.clone()), sys_cib::now());
+        let read = |cib: &Document| self.upgrader.live_input(cib.clone());
         let (mut recorder, now) = (self.recorder.borrow_mut(), journal::now());
         let result = pass(&mut recorder, Moment { now, detection, read: &read });
         let entries = recorder.take_entries();
@@ -255,17 +220,15 @@ impl Watcher {
                 cib.subscribe(Notification::Diff).await.ok().map(|()| cib)
             };
             // a manager that hangs keeps this waiting, so that no more threads wait for it
-            let problem = match self.watch_answer(connect).await {
-                Some(cib) => {
-                    let problem = self.follow_connection(&cib).await;
-                    if problem == NOT_RUNNING {
-                        self.journal.note(Sign::PacemakerExited);
-                    }
-                    problem
+            if let Some(cib) = self.watch_answer(connect).await {
+                self.follow_connection(&cib).await;
+                if self.known.borrow().problem.is_none() {
+                    self.journal.note(Sign::PacemakerExited);
+                    self.note_problem(Unanswered(Source::Cib, Silence::NotRunning));
                 }
-                None => NOT_RUNNING,
-            };
-            self.note_problem(problem);
+            } else if let Err(problem) = cibs::query().await {
+                self.note_problem(problem);
+            }
             sleep(RETRY_DELAY).await;
         }
     }
@@ -276,18 +239,18 @@ impl Watcher {
         if let Ok(result) = timeout(ANSWER_TIMEOUT, &mut answer).await {
             return result;
         }
-        self.note_problem(HANGING);
+        self.note_problem(Unanswered(Source::Cib, Silence::Timeout));
         answer.await
     }
 
     /// Drops the copy of the CIB, and reports the end of the connection once.
-    fn note_problem(&self, problem: &'static str) {
-        let earlier = self.known.borrow().problem;
-        if earlier != Some(problem) {
+    fn note_problem(&self, problem: Unanswered) {
+        let earlier = self.known.borrow().problem.clone();
+        if earlier.as_ref() != Some(&problem) {
             self.update(|known| known.problem = Some(problem));
             self.recorder.borrow_mut().handle_disconnection(self.journal.lock().last_seen.unwrap_or_default());
             // a state that is no longer true must not outlast the pause between reports
-            self.publish_view(Some(Report::of_problem(problem, self.known.borrow().corosync.clone())), None);
+            self.publish_view(Some(self.report()), None);
         }
         if earlier.is_none() {
             self.send_events(vec![Event::of_connection(false)]);
@@ -295,8 +258,8 @@ impl Watcher {
     }
 
     /// Follows the CIB until the connection fails. Requests all of it at first, after a missed change, and after the manager
-    /// has hung. Returns the problem.
-    async fn follow_connection(&self, cib: &Cib) -> &'static str {
+    /// has hung.
+    async fn follow_connection(&self, cib: &Cib) {
         let read = async {
             while let Ok(whole) = self.watch_answer(cib.query_all()).await {
                 self.replace_cib(whole);
@@ -314,8 +277,8 @@ impl Watcher {
             }
         };
         tokio::select! {
-            () = cib.listen(|notification| self.handle_change(&notification)) => NOT_RUNNING,
-            () = read => self.known.borrow().problem.unwrap_or(NOT_RUNNING),
+            () = cib.listen(|notification| self.handle_change(&notification)) => {}
+            () = read => {}
         }
     }
 
@@ -327,6 +290,7 @@ impl Watcher {
         if self.record(|recorder, moment| recorder.handle_cib(whole, moment)) == Update::Lost {
             self.lost.notify_one();
         }
+        self.outdated.notify_one();
         if earlier.is_some() {
             self.send_events(vec![Event::of_connection(true)]);
         }
@@ -358,7 +322,7 @@ impl Watcher {
         }
     }
 
-    /// Keeps the fencing history current for ever, and sends an event for each fencing.
+    /// Records each fencing and sends its event, for ever.
     async fn follow_fencing(&self) {
         loop {
             let report = |details: &_| {
@@ -368,9 +332,9 @@ impl Watcher {
             };
             let store = |history: Vec<HistoryEntry>| {
                 self.record(|recorder, moment| recorder.handle_fence_history(&history, moment));
-                self.update(|known| known.fencing = history);
+                self.outdated.notify_one();
             };
-            fencer::follow(report, store).await;
+            daemons::follow_fencings(report, store).await;
             sleep(RETRY_DELAY).await;
         }
     }
@@ -406,13 +370,35 @@ impl Watcher {
         tokio::join!(read_log, show_runs, bulletins::exchange(&self.journal, local_name));
     }
 
+    /// Asks the sources again and again, and records what only that reveals.
+    async fn repeat_survey(&self, corosync: watch::Receiver<Answer<Corosync>>, directory: &Path) {
+        let mut children = Children::default();
+        loop {
+            let has_dc = self.recorder.borrow().cib().is_some_and(surroundings::has_dc);
+            let state = corosync.borrow().clone();
+            let answers = surroundings::ask_all(has_dc, &state, &self.disks, directory).await;
+            let earlier = self.known.borrow().survey.clone();
+            let survey = Arc::new(Survey::new(answers, earlier.as_deref()));
+
+            children.find_replaced().into_iter().for_each(|name| self.journal.note(Sign::DaemonReplaced(name)));
+            self.journal.add_missed(&survey.surroundings().fencing);
+            if earlier.as_ref() != Some(&survey) {
+                self.update(|known| known.survey = Some(survey.clone()));
+                let directory = directory.to_owned();
+                spawn_blocking(move || surroundings::keep_defects(&survey, &directory));
+            }
+            let _ignored = timeout(SURVEY_INTERVAL, self.outdated.notified()).await; // either is a reason to ask
+        }
+    }
+
     /// Takes each new state of Corosync.
-    async fn follow_corosync(&self, mut states: watch::Receiver<Option<Corosync>>) {
+    async fn follow_corosync(&self, mut states: watch::Receiver<Answer<Corosync>>) {
         while states.changed().await.is_ok() {
-            let new = states.borrow_and_update().clone();
+            let new = states.borrow_and_update().clone().ok();
             let old = std::mem::replace(&mut self.known.borrow_mut().corosync, new.clone());
             if old.zip(new.as_ref()).is_none_or(|(old, new)| new.differs_from(&old)) {
                 self.changes.send_replace(());
+                self.outdated.notify_one();
             } else {
                 // New latencies need neither a new verdict nor a new check.
                 let report = Report::clone(&self.views.borrow().report);
@@ -433,13 +419,27 @@ impl Watcher {
         // After a reconnection, the check can end before the next report is due.
         let is_connected = self.known.borrow().problem.is_none();
         let checked = checked.map(Arc::new).or_else(|| old.checked.clone()).filter(|_| is_connected);
+        let unchecked = Risks::default();
+        let risks = checked.as_ref().map_or(&unchecked, |checked| &checked.risks);
         self.views.send_replace(Arc::new(View {
-            report: Arc::new(report.with_risks(checked.as_ref().and_then(|checked| checked.risks.as_ref()))),
+            report: Arc::new(if report.problem.is_some() { report } else { report.with_risks(risks) }),
             checked,
+            survey: self.known.borrow().survey.clone(),
             recent: self.known.borrow().recent.clone(),
             journal_problems: self.journal.lock().problems().cloned().collect(),
             ..View::default()
         }));
+    }
+
+    fn report(&self) -> Report {
+        let Known { problem, unsaved, survey, agent_runs, corosync, .. } = &*self.known.borrow();
+        match (self.upgraded_cib().zip(survey.as_ref()), problem) {
+            (Some((cib, survey)), _) => {
+                Report::of(cib, sys_cib::now(), survey, agent_runs, corosync.clone(), unsaved.as_deref())
+            }
+            (None, Some(problem)) => Report::of_problem(problem, survey.as_deref(), corosync.clone()),
+            (None, None) => Report { corosync: corosync.clone(), ..Report::connecting() },
+        }
     }
 
     /// Makes a new report after changes, with pauses in between.
@@ -447,14 +447,7 @@ impl Watcher {
         let mut changes = self.changes.subscribe();
         while changes.changed().await.is_ok() {
             let (begin, used) = (Instant::now(), thread_time());
-            let report = {
-                let Known { problem, unsaved, fencing, agent_runs, corosync, .. } = &*self.known.borrow();
-                match (self.upgraded_cib(), problem) {
-                    (Some(cib), _) => Report::of(cib, sys_cib::now(), fencing.clone(), agent_runs, corosync.clone())
-                        .with_write_failure(unsaved.as_deref()),
-                    (None, problem) => Report::of_problem(problem.unwrap_or("The CIB is being read"), corosync.clone()),
-                }
-            };
+            let report = self.report();
             self.publish_view(Some(Report { took: begin.elapsed(), ..report }), None);
             sleep((thread_time() - used) * REPORT_PAUSE_FACTOR).await;
         }
@@ -462,22 +455,28 @@ impl Watcher {
 
     /// Checks the cluster after changes, with a pause after each fault. Another change ends a check once all losses of nodes
     /// are simulated, so that a busy cluster gets their results, too.
-    async fn publish_checks(&self) {
+    async fn publish_checks(&self, directory: &Path) {
         let mut changes = self.changes.subscribe();
         let mut found = Surroundings::default();
-        while changes.changed().await.is_ok() {
+        let mut refreshed_at = Instant::now();
+        loop {
+            // Rules, failures and tests expire without any change, and agents are replaced.
+            if timeout(REFRESH_INTERVAL.saturating_sub(refreshed_at.elapsed()), changes.changed()).await.is_err()
+                || refreshed_at.elapsed() >= REFRESH_INTERVAL
+            {
+                found.agents.clear();
+                refreshed_at = Instant::now();
+                self.changes.send_replace(());
+            }
             sleep(CHECK_DELAY).await;
             changes.mark_unchanged();
-            let Some(cib) = self.upgraded_cib() else { continue };
-            let corosync = self.known.borrow().corosync.clone();
+            let Some((cib, survey)) = self.upgraded_cib().zip(self.known.borrow().survey.clone()) else { continue };
+
             // an agent may have been installed since
             found.agents.retain(|_, description| description.is_some());
-            let accepted = surroundings::accepted_or_none();
-            let host = surroundings::of_host(corosync.as_ref(), &self.disks).await;
-            found = Surroundings { agents: found.agents, accepted, ..host };
-            found.reports.clone_from(&self.known.borrow().reports);
-            found.fencing.clone_from(&self.known.borrow().fencing);
+            found = Surroundings { agents: found.agents, ..surroundings::of_survey(&survey) };
             surroundings::add_agents(&mut found, &cib).await;
+            let (at, checksum) = (sys_cib::now().timestamp(), stored::checksum(&cib, &survey));
             let mut used = thread_time();
             let mut check = Check::new(input_of(cib, sys_cib::now()), &found);
             let mut has_losses = false;
@@ -485,26 +484,22 @@ impl Watcher {
                 let is_complete = !check.step();
                 if is_complete || (!has_losses && check.survives_any_loss().is_some()) {
                     has_losses = true;
+                    let (latest, directory) =
+                        (LatestCheck { at, checksum, risks: check.risks() }, directory.to_owned());
+                    // Without the file, commands say that the check is missing.
+                    spawn_blocking(move || latest.write(&directory));
                     self.publish_view(None, Some(Checked::of(&check)));
                 }
                 // Without any check there is no verdict, so the first one does not pause.
                 let factor = if self.views.borrow().checked.is_some() { CHECK_PAUSE_FACTOR } else { 0 };
                 sleep((thread_time() - used) * factor).await;
-                if is_complete || (has_losses && changes.has_changed().unwrap_or(true)) {
+                if is_complete
+                    || (has_losses
+                        && (changes.has_changed().unwrap_or(true) || refreshed_at.elapsed() >= REFRESH_INTERVAL))
+                {
                     break;
                 }
                 used = thread_time();
-            }
-        }
-    }
-
-    /// Gives viewers copies of the CIB.
-    #[expect(clippy::await_holding_refcell_ref, reason = "only this function uses the receiver")]
-    async fn answer_cib_requests(&self) {
-        let mut requests = self.cib_requests.borrow_mut();
-        while let Some(answer) = requests.recv().await {
-            if let Some(cib) = self.upgraded_cib() {
-                let _ignored = answer.send(cib); // the viewer may be gone
             }
         }
     }

@@ -25,14 +25,14 @@ const CAUSES: [(&str, &str, &[&str]); 10] = [
         "for n in 1 2 3; do touch /run/sick-db; until crm_failcount -G -r db | grep -q value=$n; do sleep 0.3; done; crm_resource --wait; done",
         "crm_resource --cleanup",
         &[
-            "db moved from HERE",
-            "its monitor failed on HERE for the third time (migration-threshold=3): 'no space left'. web followed it (colocation web-with-db).",
+            "web moved from HERE",
+            "It began with db: its monitor failed on HERE for the third time (migration-threshold=3): 'no space left'. web followed: it belonged with db (colocation web-with-db).",
         ],
     ),
     (
         "touch /run/broken-db /run/sick-db; until crm_failcount -G -r db | grep -q INFINITY; do sleep 0.3; done; rm /run/broken-db",
         "crm_resource --cleanup",
-        &["db moved from HERE", "its start failed on HERE: 'no license'"],
+        &["web moved from HERE", "It began with db: its start failed on HERE: 'no license'"],
     ),
     (
         "touch /run/sick-web",
@@ -42,7 +42,7 @@ const CAUSES: [(&str, &str, &[&str]); 10] = [
     (
         "crm_resource --ban -r db",
         "crm_resource --clear -r db",
-        &["location cli-ban-db-on-HERE kept it from HERE", "web followed it"],
+        &["location cli-ban-db-on-HERE kept it from HERE", "web followed: "],
     ),
     (
         "crm configure location likes web 100: THERE",
@@ -54,12 +54,12 @@ const CAUSES: [(&str, &str, &[&str]); 10] = [
     (
         "crm_attribute -z -N HERE -n memory -v 1",
         "crm_attribute -z -N HERE -n memory -v 4",
-        &["db moved from HERE", "HERE was short of capacity"],
+        &["web moved from HERE", "It began with db: HERE was short of capacity"],
     ),
     (
         "crm configure location pin batch inf: HERE; crm resource start batch",
         "crm resource stop batch",
-        &["batch started on HERE", "db moved from HERE", "it kept apart from batch (colocation db-apart)"],
+        &["web moved from HERE", "It began with batch", "db followed: it kept apart from batch (colocation db-apart)"],
     ),
     ("", "", &["web moved from HERE", "HERE was lost"]),
 ];

@@ -9,6 +9,7 @@ mod exports;
 mod incidents;
 mod losses;
 mod preflight;
+mod sources;
 
 use harness::{Test, hosts};
 use serde_json::Value;
@@ -95,6 +96,7 @@ fn items(value: &Value) -> &[Value] {
 #[must_use]
 pub fn tests() -> Vec<Test> {
     let mut tests = vec![Test::new("check/preview", changes::compare), Test::new("check/why", causes::compare)];
+    tests.push(Test::new("check/sources-remote", sources::ask_on_remote_node));
     for case in &losses::CASES {
         for host in 0..case.members.len() {
             let name = format!("check/{} without {}", case.name, host_name(host));
@@ -103,6 +105,7 @@ pub fn tests() -> Vec<Test> {
     }
     for member in [SYSTOLE, DEBIAN] {
         let members = [member; 3];
+        tests.push(Test::new(format!("check/sources-{member}"), move |stage| sources::silence_each(&members, stage)));
         tests.push(Test::new(format!("journal/triggers-{member}"), move |stage| {
             incidents::evidence::compare(&members, stage)
         }));

@@ -14,13 +14,23 @@ const FENCE_HANDLER: &str = "drbd-fence-by-handler";
 /// The seconds that `stonith_admin` allows for a fencing by default.
 const ADMIN_TIMEOUT: u64 = 120;
 
-/// What restores the quorum.
-pub(crate) const QUORUM: &str = "Start the missing nodes, or add a node or a quorum device";
 /// What to do about a quorum device that does not vote.
 pub(crate) const QUORUM_DEVICE: &str = "Repair the quorum device. For its state, run: corosync-qdevice-tool -s";
 
 /// What to do about maintenance mode.
 pub(crate) const MAINTENANCE: &str = "End the maintenance when your work is done";
+
+/// Returns the advice to start the members that are down, if there are any.
+pub(crate) fn for_missing_nodes(status: &Status) -> Option<String> {
+    let members = status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node)).map(|node| &status[node]);
+    let missing: Vec<&String> = members.filter(|node| !node.online).map(|node| &node.name).collect();
+    (!missing.is_empty()).then(|| format!("Start {}", enumerate(&missing)))
+}
+
+/// Returns what restores the quorum.
+pub(crate) fn for_quorum(status: &Status) -> String {
+    for_missing_nodes(status).unwrap_or_else(|| "Add a node or a quorum device".to_owned())
+}
 
 /// Returns whether the constraint with an id comes from a move, a ban or a fence handler.
 pub(crate) fn is_temporary(id: &str) -> bool {
@@ -155,7 +165,7 @@ pub(crate) fn for_stopped(status: &Status, chapter: &Chapter, is_given: impl Fn(
             Ground::Failure(_) => for_failure(resource, &nodes),
             Ground::Node(NodeState::Standby | NodeState::Maintenance) => format!("Put {nodes} back into service"),
             Ground::Node(_) => format!("Bring {nodes} back"),
-            Ground::NoQuorum => QUORUM.to_owned(),
+            Ground::NoQuorum => for_quorum(status),
             Ground::NoFenceDevice => "Configure a fence device".to_owned(),
             Ground::Unmanaged => format!("Let the cluster manage {resource} again"),
             Ground::Disabled => format!("Set the target-role of {resource} to Started"),

@@ -1,17 +1,19 @@
 //! Something that an administrator should know, and what to do about it.
 
+use serde::{Deserialize, Serialize};
+
 /// How bad something is, from the least to the worst.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Severity {
     /// Nothing is wrong, but the state may be a special one that somebody has chosen.
     #[default]
     Ok,
     /// The services run, but something needs attention.
     Warning,
-    /// A service is down, or data is at risk.
-    Critical,
-    /// The cluster's state is not available.
+    /// A source has not answered.
     Unknown,
+    /// A service is down, or data is at risk. That is certain even if something else is unknown.
+    Critical,
 }
 
 impl Severity {
@@ -24,7 +26,7 @@ impl Severity {
     /// Returns the exit status of a monitoring plugin.
     #[must_use]
     pub fn code(self) -> u8 {
-        self as u8
+        [0, 1, 3, 2][self as usize]
     }
 
     /// Returns the worst severity of some findings.
@@ -35,7 +37,7 @@ impl Severity {
 }
 
 /// A problem, or a special state.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
     /// See [`Severity`].
     pub severity: Severity,

@@ -1,6 +1,7 @@
 //! Simulates transitions until the cluster has nothing more to do.
 
-use crate::plan;
+use crate::{plan, trigger::set_attribute};
+use core_messages::attributes::{ALL_DIGESTS_ATTRIBUTE, UNFENCED_ATTRIBUTE};
 use core_scheduler::{Plan, Simulation, Step};
 use core_status::{Input, NodeIndex, Role, RscFlags, RscId, Status, Task};
 use core_xml::Document;
@@ -104,14 +105,15 @@ pub(crate) struct Forecast {
 impl Forecast {
     /// Simulates transitions until one does nothing new. `can_fence` says whether the fencing of a node succeeds.
     ///
-    /// The simulation does not record that a remote node was fenced, or that a node was unfenced. The scheduler then repeats that.
+    /// The simulation does not record that a remote node was fenced. The scheduler then repeats that.
     pub(crate) fn of(mut status: Status, can_fence: &dyn Fn(&str) -> bool) -> Forecast {
         let mut transitions: Vec<(Plan, Vec<Step>)> = Vec::new();
         loop {
             let services = services(&status);
             let (last, graph) = plan(status);
             let has_work = graph.child(graph.root(), None).is_some() && transitions.len() < TRANSITIONS_MAX;
-            let Some(Simulation { mut steps, cib, .. }) = has_work.then(|| last.simulate_fencing(&graph, can_fence))
+            let Some(Simulation { mut steps, mut cib, .. }) =
+                has_work.then(|| last.simulate_fencing(&graph, can_fence))
             else {
                 return Forecast::after(transitions, services, last);
             };
@@ -124,6 +126,16 @@ impl Forecast {
             }
             if steps.is_empty() || is_repeated {
                 return Forecast::after(transitions, services, last);
+            }
+
+            // The controller records an unfencing. Otherwise, the next plan would repeat it and restart what the node runs.
+            for step in &steps {
+                if let Step::Fencing { node, action } = step
+                    && action.is_unfencing()
+                {
+                    set_attribute(&mut cib, node, UNFENCED_ATTRIBUTE, Some("1"));
+                    set_attribute(&mut cib, node, ALL_DIGESTS_ATTRIBUTE, None);
+                }
             }
             status = Status::read(input_like(&last.status().input, cib));
             transitions.push((last, steps));

@@ -6,7 +6,7 @@
 //! - [`Preview`]: what a new configuration would do.
 //! - [`preflight`]: what a migration to Systole would change.
 //! - [`journal`]: what has happened, and why.
-//! - [`Inquiry`]: why a resource has stopped or moved, without a journal.
+//! - [`why`]: why a resource has moved, or a node was fenced.
 //!
 //! The forecasts run the scheduler on copies of the CIB. They assume that untested agents succeed, and cannot know which attributes
 //! agents will set, such as promotion scores. No result contains the value of a resource's parameter.
@@ -16,29 +16,33 @@ mod advice;
 mod check;
 mod finding;
 mod forecast;
-mod inquiry;
 pub mod journal;
 pub mod preflight;
 mod preview;
 mod readiness;
+mod sources;
 mod ties;
 mod trigger;
 mod variables;
 mod verdict;
 pub mod verify;
+pub mod why;
 
 pub use advice::shell_word;
-pub use check::{Accepted, Check, Corosync, DlmProtocol, Down, Fault, Outlook, Risks, Sbd, Surroundings, Trial, Votes};
+pub use check::{
+    Accepted, Check, Corosync, DlmProtocol, Down, Fault, Outlook, Risks, Sbd, Surroundings, Trial, Votes,
+    find_known_defects,
+};
 pub use finding::{Finding, Severity};
 pub use forecast::{Call, Instance, Services};
-pub use inquiry::{Answer, Awaited, Elsewhere, Inquiry, Tale};
 pub use preview::{
     Disruption, Edit, EditKind, Preview, admission_refusal, version_refusal, with_configuration, with_standby,
 };
 pub use readiness::{Certainty, Evidence, Readiness, Subject, report::NodeReport};
+pub use sources::{Answer, Answers, Silence, Source, Survey, Unanswered, merge_reports};
 pub use trigger::{Author, Trigger, TriggerKind};
 pub use variables::Variables;
-pub use verdict::{NetworkFault, Reach, Verdict};
+pub use verdict::{NetworkFault, Verdict};
 
 use core_scheduler::{Plan, Settings, schedule};
 use core_status::Status;

@@ -45,18 +45,24 @@ pub(crate) fn read_ties(status: &Status, is_order: bool) -> Vec<Tie> {
     let constraints = status.input.section("constraints").into_iter().flat_map(|section| cib.elements(section));
     for element in constraints.filter(|element| cib.is_named(*element, name)) {
         let is_mandatory = is_mandatory(element);
-        let mut dependents = resolve(cib.attribute(element, dependent));
-        let mut primaries =
-            vec![(resolve(cib.attribute(element, primary)), is_promotion(cib.attribute(element, of_primary)))];
-        for set in cib.elements(element) {
-            let members: Vec<RscId> = cib.elements(set).flat_map(|member| resolve(cib.id(member))).collect();
-            dependents.extend(&members);
-            primaries.push((members, is_promotion(cib.attribute(set, of_set))));
+        let mut tie = |dependents: &[RscId], primary, is_on_promoted| {
+            ties.extend(dependents.iter().map(|&dependent| Tie { dependent, primary, is_on_promoted, is_mandatory }));
+        };
+        let dependents = resolve(cib.attribute(element, dependent));
+        for own in resolve(cib.attribute(element, primary)) {
+            tie(&dependents, own, is_promotion(cib.attribute(element, of_primary)));
         }
-        for (members, is_on_promoted) in primaries {
-            let pairs =
-                dependents.iter().flat_map(|dependent| members.iter().map(move |primary| (*dependent, *primary)));
-            ties.extend(pairs.map(|(dependent, primary)| Tie { dependent, primary, is_on_promoted, is_mandatory }));
+
+        // All pairs of a large set would be too many, so its plain members are tied through the first one.
+        let members_of = |set| cib.elements(set).flat_map(|member| resolve(cib.id(member)));
+        let all: Vec<RscId> = cib.elements(element).flat_map(members_of).collect();
+        let first = all.iter().copied().find(|rsc| !status[*rsc].has_instances());
+        for set in cib.elements(element) {
+            for member in members_of(set) {
+                let dependents =
+                    if first == Some(member) || status[member].has_instances() { &all } else { first.as_slice() };
+                tie(dependents, member, is_promotion(cib.attribute(set, of_set)));
+            }
         }
     }
     ties
@@ -80,10 +86,19 @@ impl Graph {
         self.0.entry(from).or_default().insert(to);
     }
 
+    /// Returns the edges from each primary to the dependents that cannot run without it.
+    pub(crate) fn of_dependents(ties: impl IntoIterator<Item = Tie>) -> Graph {
+        Graph::of_needs(ties.into_iter().map(|tie| Tie { dependent: tie.primary, primary: tie.dependent, ..tie }))
+    }
+
     /// Returns a resource and all that its edges lead to, also through others.
     pub(crate) fn reach(&self, start: RscId) -> BTreeSet<RscId> {
-        let mut found = BTreeSet::from([start]);
-        let mut open = vec![start];
+        self.reach_from(vec![start])
+    }
+
+    /// Does the same as [`Graph::reach`] for several resources.
+    pub(crate) fn reach_from(&self, mut open: Vec<RscId>) -> BTreeSet<RscId> {
+        let mut found: BTreeSet<RscId> = open.iter().copied().collect();
         while let Some(next) = open.pop() {
             open.extend(self.0.get(&next).into_iter().flatten().filter(|rsc| found.insert(**rsc)));
         }

@@ -8,7 +8,7 @@ use super::{
     rate_failover,
 };
 use crate::{
-    questions::{Checked, Previewed, describe_outlook},
+    questions::{Checked, Planned, Previewed, describe_outlook},
     report::Report,
     text::time,
     verify::output::{describe_dates, tally_node},
@@ -129,12 +129,13 @@ fn render_disruptions(title: &str, disruptions: &[Disruption]) -> Html {
 }
 
 /// Returns the page with the effects of a change.
-pub(crate) fn preview(name: &str, previewed: &Previewed) -> Html {
-    let preview = &previewed.preview;
+pub(crate) fn preview(name: &str, planned: &Planned, previewed: &Previewed) -> Html {
+    let preview = &planned.preview;
     html! {
         (render_top(&format!("Preview of {name}")))
-        div.headline { (render_banner(&previewed.headline(), Tone::of(previewed.verdict.severity()))) }
+        div.headline { (render_banner(&planned.headline(), Tone::of(previewed.verdict.severity()))) }
         (render_findings(&previewed.verdict.findings))
+        (render_list("Not tested", "assumption", preview.assumptions.iter().cloned()))
         (render_disruptions("Disruptions", &preview.disruptions))
         (render_disruptions("Disruptions that happen without the change, too", &preview.pending))
         (render_list("The check no longer finds", "finding", previewed.better.iter().map(|finding| finding.text.clone())))

@@ -199,8 +199,7 @@ fn collect_cells(report: &Report) -> HashMap<(&str, &str), Cell> {
 
     // A device can pass its monitor and every query, and still fail to switch.
     for finding in report.verdict.findings.iter().filter(|finding| finding.kind == "fencing") {
-        for node in report.nodes.iter().filter(|node| node.kind == "member" && node.flags.get("online") == Some(&true))
-        {
+        for node in report.nodes.iter().filter(|node| node.kind == "member" && node.flags.online) {
             for device in &finding.resources {
                 cells
                     .entry((without_instance(device), &node.name))

@@ -11,7 +11,7 @@ pub(crate) mod timeline;
 use crate::{
     json::fencing_result,
     questions::Checked,
-    report::{Node, Report},
+    report::{Node, Report, Running},
     text::{count, time},
     watcher::View,
 };
@@ -74,7 +74,8 @@ fn render_overview(view: &View) -> Html {
     let report = &*view.report;
     let grid = Grid::of(view);
     let severity = report.verdict.severity();
-    let running = report.running.iter().map(|(task, resource, node)| format!("{task} of {resource} on {node}"));
+    let running =
+        report.running.iter().map(|Running { task, resource, node }| format!("{task} of {resource} on {node}"));
 
     html! {
         div.title {
@@ -106,7 +107,7 @@ fn render_overview(view: &View) -> Html {
 /// Renders the four results that sum up the cluster. Each one links to its details.
 fn render_tiles(view: &View, grid: &Grid<'_>) -> Html {
     let report = &*view.report;
-    let (online, all) = report.node_counts("online");
+    let (online, all) = report.node_counts();
     let worst_node = report.nodes.iter().map(node_tone).max().unwrap_or(Tone::Neutral);
     let (running, worst_resource) = grid.summarize();
 
@@ -145,7 +146,7 @@ fn rate_failover(checked: &Checked) -> (&'static str, Tone) {
 fn node_tone(node: &Node) -> Tone {
     match node.state {
         "online" => Tone::Good,
-        _ if node.flags["unclean"] => Tone::Bad,
+        _ if node.flags.unclean => Tone::Bad,
         _ => Tone::Warning,
     }
 }
@@ -170,10 +171,10 @@ fn render_nodes(report: &Report) -> Html {
     let rows = html! {
         @for node in &report.nodes {
             tr {
-                th scope="row" { (render_link("why", &node.name)) @if node.flags["dc"] { " (DC)" } }
+                th scope="row" { (render_link("why", &node.name)) @if node.flags.dc { " (DC)" } }
                 td {
                     (render_badge(node.state, node_tone(node)))
-                    @if node.flags["unclean"] || !node.flags["online"] { " " a href={ "/why/" (percent_encode(&node.name)) } { "Why?" } }
+                    @if node.flags.unclean || !node.flags.online { " " a href={ "/why/" (percent_encode(&node.name)) } { "Why?" } }
                     @if node.state == "online" { " " (answers::render_standby_link(&node.name, "What if in standby?")) }
                 }
                 td data-label="resources:" { (node.resource_count) }

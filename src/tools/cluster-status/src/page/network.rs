@@ -37,7 +37,11 @@ struct Route<'a> {
 
 impl Route<'_> {
     fn faults(&self, kind: &str) -> impl Iterator<Item = &NetworkFault> {
-        self.corosync.faults.iter().filter(move |fault| fault.kind == kind && fault.node.parse() == Ok(self.peer.id))
+        self.corosync
+            .facts
+            .faults
+            .iter()
+            .filter(move |fault| fault.kind == kind && fault.node.parse() == Ok(self.peer.id))
     }
 
     /// Returns the number and the state of each link.
@@ -53,10 +57,10 @@ impl Route<'_> {
         })
     }
 
-    /// Returns the row of the peer that relays the frames. Corosync publishes its id only as the last word of the fault.
+    /// Returns the row of the peer that relays the frames. It is only the last word of the fault.
     fn relay(&self) -> Option<usize> {
-        let id: u32 = self.faults("relayed").next()?.text.rsplit(' ').next()?.parse().ok()?;
-        self.corosync.peers.iter().position(|peer| peer.id == id)
+        let name = self.faults("relayed").next()?.text.rsplit(' ').next()?;
+        self.corosync.peers.iter().position(|peer| peer.name == name)
     }
 
     /// Returns what is wrong, in a few words each.

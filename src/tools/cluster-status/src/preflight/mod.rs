@@ -38,15 +38,9 @@ pub(crate) struct Preflight {
     pub(crate) answers: [Answer; 4],
 }
 
-/// Returns the worst severity. An obstacle is certain even if something else is unknown.
-fn worst<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Severity {
-    let severities = findings.into_iter().map(|finding| finding.severity);
-    severities.max_by_key(|severity| (*severity == Severity::Critical, *severity)).unwrap_or_default()
-}
-
 impl Preflight {
     pub(crate) fn severity(&self) -> Severity {
-        worst(self.answers.iter().flat_map(|answer| &answer.findings))
+        self.answers.iter().map(|answer| Severity::of(&answer.findings)).max().unwrap_or_default()
     }
 
     pub(crate) fn headline(&self) -> &'static str {
@@ -60,7 +54,7 @@ impl Preflight {
 }
 
 fn answer_word(findings: &[Finding]) -> &'static str {
-    match worst(findings) {
+    match Severity::of(findings) {
         Severity::Ok => "Yes",
         Severity::Warning => "With exceptions",
         Severity::Critical => "No",

@@ -5,13 +5,13 @@
 
 use super::Shared;
 use crate::{
-    cibs::{Upgrader, input_of},
-    corosync,
+    cibs::{self, Upgrader},
     incidents::Listing,
     json,
     page::{self, answers, timeline},
-    questions::{self, Change},
+    questions::{self, Change, Planned},
     report, surroundings,
+    text::clock,
     watcher::View,
     why::Why,
 };
@@ -25,10 +25,13 @@ use axum::{
 };
 use core_status::{Input, printable};
 use core_types::paths;
-use core_xml::Document;
 use serde_json::Value;
-use std::fs;
-use tokio::{sync::OwnedSemaphorePermit, task::spawn_blocking, time::timeout};
+use std::{fs, sync::Arc};
+use tokio::{
+    sync::{OwnedSemaphorePermit, Semaphore},
+    task::spawn_blocking,
+    time::timeout,
+};
 
 /// The beginning of the names of shadow CIBs.
 const SHADOW: &str = "shadow.";
@@ -97,14 +100,16 @@ fn not_found(reason: &str) -> (StatusCode, String) {
 
 impl Shared {
     /// Waits until no other question is being answered.
-    pub(super) async fn await_turn(&self) -> Result<OwnedSemaphorePermit, (StatusCode, String)> {
-        let turn = timeout(self.queue_timeout, self.turn.clone().acquire_owned()).await.ok().and_then(Result::ok);
+    pub(super) async fn await_turn(&self, turn: &Arc<Semaphore>) -> Result<OwnedSemaphorePermit, (StatusCode, String)> {
+        let turn = timeout(self.queue_timeout, turn.clone().acquire_owned()).await.ok().and_then(Result::ok);
         turn.ok_or_else(|| unavailable("Another question is being answered. Try again soon."))
     }
 
-    /// Waits for the turn. Returns it, and the current CIB if there is one.
-    async fn take_turn(&self) -> Result<(OwnedSemaphorePermit, Option<Document>), (StatusCode, String)> {
-        Ok((self.await_turn().await?, self.viewer.cib().await))
+    /// Waits for the turn. Returns it, and the running cluster.
+    async fn take_turn(&self) -> Result<(OwnedSemaphorePermit, Input), (StatusCode, String)> {
+        let turn = self.await_turn(&self.turn).await?;
+        let cib = cibs::query().await.map_err(|missing| unavailable(&missing.to_string()))?;
+        Ok((turn, Upgrader::open().map_err(|reason| unavailable(&reason))?.live_input(cib)))
     }
 }
 
@@ -118,12 +123,9 @@ async fn work<T: Send + 'static>(
 }
 
 async fn serve_resource(State(shared): State<Shared>, Path(id): Path<String>) -> Reply {
-    let (turn, cib) = shared.take_turn().await?;
+    let (turn, input) = shared.take_turn().await?;
     let name = id.clone();
-    let explain = move || {
-        cib.and_then(|cib| report::explain(input_of(cib, sys_cib::now()), &name))
-            .ok_or_else(|| "There is no such resource.".to_owned())
-    };
+    let explain = move || report::explain(input, &name).ok_or_else(|| "There is no such resource.".to_owned());
     Ok(page_response(None, &id, &answers::resource(&id, &work(turn, explain).await?)))
 }
 
@@ -190,49 +192,44 @@ async fn answer_preview(
     query: &RawQuery,
     change: impl FnOnce(&Input) -> Result<Change, (StatusCode, String)>,
 ) -> Reply {
-    let (turn, cib) = shared.take_turn().await?;
-    let current = input_of(cib.ok_or_else(|| unavailable("The cluster's state is not available."))?, sys_cib::now());
+    let (turn, current) = shared.take_turn().await?;
     let new = change(&current)?;
 
-    let mut found = surroundings::of_cluster(shared.viewer.view().report.corosync.as_ref(), &shared.viewer.disks).await;
-    found.accepted = surroundings::read_accepted().map_err(|reason| unavailable(&reason))?;
+    let survey = shared.viewer.view().survey.clone();
+    let mut found =
+        surroundings::of_survey(survey.as_deref().ok_or_else(|| unavailable("The service is still starting."))?);
     for document in [&current.cib, &new.cib] {
         surroundings::add_agents(&mut found, document).await;
     }
-    let previewed = work(turn, move || Ok(questions::preview(current, new, &found, &mut |_, _, _| ()))).await?;
-    Ok(if wants_json(query) {
-        json_response(&json::preview(&previewed))
-    } else {
-        page_response(Some("/preview"), name, &answers::preview(name, &previewed))
+    let (name, is_json) = (name.to_owned(), wants_json(query));
+    work(turn, move || {
+        let planned = Planned::of(current, new, &found, &mut |_, _, _| ());
+        let previewed = planned.check(&found, &mut |_, _, _| ());
+        Ok(if is_json {
+            json_response(&json::preview(&planned, &previewed))
+        } else {
+            page_response(Some("/preview"), &name, &answers::preview(&name, &planned, &previewed))
+        })
     })
+    .await
 }
 
 async fn serve_why(State(shared): State<Shared>, Path(id): Path<String>, query: RawQuery) -> Reply {
-    let (turn, cib) = shared.take_turn().await?;
-    let report = shared.viewer.view().report.clone();
-    let (node, fencing) = (corosync::local_name(report.corosync.as_ref()), report.fencing.clone());
-    let why = Why {
-        resource: id.clone(),
-        until: None,
-        folder: paths::SCHEDULER_INPUTS.into(),
-        fencing,
-        corosync: report.corosync.clone(),
-    };
-    let journal = shared.viewer.journal.clone();
-    let explanation = work(turn, move || {
-        let live = cib.map(|cib| (input_of(cib, sys_cib::now()), node.as_str()));
-        why.answer(|| Some(journal.lock()), live, &mut |_, _, _| ())
+    let turn = shared.await_turn(&shared.why_turn).await?;
+    let mut why = Why::new(&id, None, None);
+    why.add_journal(&shared.viewer.journal.lock());
+    why.add_cluster().await.map_err(|reason| unavailable(&reason))?;
+    work(turn, move || {
+        why.answer(|found| match wants_json(&query) {
+            true => json_response(&json::why(&id, found)),
+            false => page_response(None, &id, &answers::why(&id, &found.tell(&clock))),
+        })
     })
-    .await?;
-    Ok(if wants_json(&query) {
-        json_response(&json::why(&id, &explanation))
-    } else {
-        page_response(None, &id, &answers::why(&id, &explanation.paragraphs))
-    })
+    .await
 }
 
 async fn serve_incidents(State(shared): State<Shared>, query: RawQuery) -> Reply {
-    work(shared.await_turn().await?, move || {
+    work(shared.await_turn(&shared.turn).await?, move || {
         let stored = shared.viewer.journal.lock();
         let listing = Listing::of(&stored);
         Ok(if wants_json(&query) {
@@ -245,7 +242,7 @@ async fn serve_incidents(State(shared): State<Shared>, query: RawQuery) -> Reply
 }
 
 async fn serve_incident(State(shared): State<Shared>, Path(id): Path<i64>, query: RawQuery) -> Reply {
-    work(shared.await_turn().await?, move || {
+    work(shared.await_turn(&shared.turn).await?, move || {
         let stored = shared.viewer.journal.lock();
         let listing = Listing::of(&stored);
         let incident = listing.find(id)?;

@@ -43,15 +43,17 @@ const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; c
 struct Shared {
     viewer: Viewer,
     slots: Arc<Semaphore>,
-    /// Held while a question is being answered, so that viewers use one core at most.
+    /// Held while a question is being answered, so that viewers use two cores at most. `why` reads files, and has its own.
     turn: Arc<Semaphore>,
+    why_turn: Arc<Semaphore>,
     queue_timeout: Duration,
 }
 
 impl Shared {
     fn new(viewer: Viewer) -> Shared {
         let slots = Arc::new(Semaphore::new(VIEWERS_MAX));
-        Shared { viewer, slots, turn: Arc::new(Semaphore::new(1)), queue_timeout: QUEUE_TIMEOUT }
+        let [turn, why_turn] = [1; 2].map(|permits| Arc::new(Semaphore::new(permits)));
+        Shared { viewer, slots, turn, why_turn, queue_timeout: QUEUE_TIMEOUT }
     }
 }
 
@@ -87,7 +89,7 @@ fn only_metrics(viewer: Viewer) -> Router {
     let answer = |State(viewer): State<Viewer>| async move {
         let view = viewer.view();
         let checked = view.checked.as_deref();
-        let disks = viewer.disks.state().await;
+        let disks = viewer.disks.state(crate::disks::CACHE_TIME).await;
         let text = metrics(&view.report, checked, &disks, &viewer.journal.lock(), sys_cib::now().timestamp());
         ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], text)
     };
@@ -202,11 +204,11 @@ mod tests {
     #[tokio::test]
     async fn a_question_that_waits_too_long_is_refused() {
         let shared = Shared { queue_timeout: Duration::from_millis(1), ..watch().1 };
-        let earlier = shared.await_turn().await.expect("the first turn");
-        assert_eq!(shared.await_turn().await.unwrap_err().0, StatusCode::SERVICE_UNAVAILABLE);
+        let earlier = shared.await_turn(&shared.turn).await.expect("the first turn");
+        assert_eq!(shared.await_turn(&shared.turn).await.unwrap_err().0, StatusCode::SERVICE_UNAVAILABLE);
 
         drop(earlier);
-        assert!(shared.await_turn().await.is_ok());
+        assert!(shared.await_turn(&shared.turn).await.is_ok());
     }
 
     #[test]

@@ -66,6 +66,7 @@ pub(super) fn inspect(path: &str) -> io::Result<FileState> {
     let name = |entry: DirEntry| entry.path().display().to_string();
     Ok(FileState {
         real_path: fs::canonicalize(path)?.display().to_string(),
+        is_hanging: false,
         is_program: file.is_file() && file.mode() & 0o111 != 0,
         is_read_only: is_refused || (file.uid() != 0 && file.mode() & 0o222 == 0),
         is_full: free < SPACE_MIN.min(size / 20) || (system.files() > 0 && system.files_available() == 0),

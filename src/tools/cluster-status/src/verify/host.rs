@@ -2,10 +2,10 @@
 
 use super::{files, sandbox};
 use crate::{
-    cibs::{self, Upgrader, input_of},
+    cibs::{self, Upgrader},
+    daemons,
     fence_log::FenceLog,
-    fencer,
-    settings::pacemaker_settings,
+    surroundings::pacemaker_settings,
 };
 use core_diagnosis::verify::{FileState, Host, NoReply, Query, Reply};
 use core_messages::fencer::State;
@@ -159,8 +159,9 @@ impl Host for LocalHost {
     }
 
     fn inspect(&self, path: &str) -> Option<FileState> {
+        let hanging = FileState { real_path: path.to_owned(), is_hanging: true, ..FileState::default() };
         let path = path.to_owned();
-        access_storage(move || files::inspect(&path).ok())
+        access_storage(move || Some(files::inspect(&path).ok())).unwrap_or(Some(hanging))
     }
 
     fn shipped_tests(&self) -> String {
@@ -170,8 +171,7 @@ impl Host for LocalHost {
     }
 
     fn configuration_at(&self, time: Duration) -> Option<Status> {
-        let cib = self.upgrader.upgrade(cibs::read(&files::cib_at(time)?).ok()?);
-        Some(Status::read(input_of(cib, sys_cib::now())))
+        Some(Status::read(self.upgrader.live_input(cibs::read(&files::cib_at(time)?).ok()?)))
     }
 
     fn read_log(&self) -> String {
@@ -187,7 +187,7 @@ impl Host for LocalHost {
     }
 
     fn is_fencing(&self) -> bool {
-        let history = self.runtime.block_on(fencer::read_history());
-        history.is_none_or(|all| all.iter().any(|entry| matches!(entry.state, State::Query | State::Running)))
+        let history = self.runtime.block_on(daemons::read_fencings());
+        history.ok().is_none_or(|all| all.iter().any(|entry| matches!(entry.state, State::Query | State::Running)))
     }
 }

@@ -1,27 +1,35 @@
 //! The command `verify`: tests this node, and sends the results to all nodes. `core_diagnosis::verify` decides what is tested.
 
-pub(crate) mod exchange;
 mod files;
 mod host;
 pub(crate) mod output;
 pub(crate) mod sandbox;
 
 use crate::{
-    cibs::{ANSWER_TIMEOUT, Upgrader},
+    cibs::Upgrader,
     corosync,
+    daemons::{self, ANSWER_TIMEOUT},
+    surroundings::Cluster,
 };
 use core_diagnosis::{
-    Certainty, Finding, Readiness, Severity, Surroundings,
-    verify::{Host, Query, verify},
+    Certainty, Finding, NodeReport, Readiness, Severity, Silence, Source, Surroundings,
+    verify::{self, Host, Query},
 };
 use core_status::{Input, Status};
+use core_xml::Document;
 use host::LocalHost;
 use std::{
+    collections::BTreeMap,
+    future::pending,
+    io,
     path::Path,
+    process,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
     },
+    thread,
+    time::Duration,
 };
 use sys_os::{LockError, LockFile};
 use tokio::{
@@ -31,6 +39,9 @@ use tokio::{
 
 /// The file that keeps two runs from querying a device at the same time.
 const LOCK: &str = "/run/cluster-status-verify.pid";
+
+/// Interval at which `verify` looks whether its own results have arrived.
+const ECHO_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The result of a run.
 pub(crate) struct Verified {
@@ -74,17 +85,23 @@ pub(crate) fn lock() -> Result<LockFile, String> {
     })
 }
 
-/// Returns a flag that a signal sets. Agents have their own process groups, and would otherwise outlive this process.
-fn watch_signals() -> Result<Arc<AtomicBool>, String> {
+/// Returns a flag that a signal sets. Agents have their own process groups, and would otherwise outlive this process. Once the flag
+/// is dropped, a signal ends the process again, even while its main thread computes.
+fn watch_signals() -> io::Result<Arc<AtomicBool>> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
     let is_interrupted = Arc::<AtomicBool>::default();
     for kind in [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()] {
-        let mut signals = signal(kind).map_err(|error| format!("Cannot handle signals: {error}"))?;
-        let flag = is_interrupted.clone();
-        tokio::spawn(async move {
-            signals.recv().await;
-            flag.store(true, Ordering::Relaxed);
+        let _entered = runtime.enter();
+        let mut signals = signal(kind)?;
+        let flag = Arc::downgrade(&is_interrupted);
+        runtime.spawn(async move {
+            while signals.recv().await.is_some() {
+                let Some(flag) = flag.upgrade() else { process::exit(128 + kind.as_raw_value()) };
+                flag.store(true, Ordering::Relaxed);
+            }
         });
     }
+    thread::spawn(move || runtime.block_on(pending::<()>()));
     Ok(is_interrupted)
 }
 
@@ -99,33 +116,73 @@ fn ask_name(host: &LocalHost) -> Option<String> {
     host.run(&query).ok().filter(|reply| reply.code == 0).map(|reply| reply.stdout.trim().to_owned())
 }
 
-/// Tests this node and publishes the results. The error is a text for users.
-pub(crate) async fn run(input: Input, mut surroundings: Surroundings) -> Result<Verified, String> {
-    let listed = corosync::read().await.map(|state| corosync::local_name(Some(&state)));
-    let is_interrupted = watch_signals()?;
-    let stored = files::read_memory();
-
-    let known = surroundings.clone();
+/// Calls a function with this host and its name, on a thread that may block. The error is a text for users.
+async fn on_host<T: Send + 'static>(test: impl FnOnce(&LocalHost, String) -> T + Send + 'static) -> Result<T, String> {
+    let listed = corosync::read().await.ok().map(|state| corosync::local_name(Some(&state)));
+    let is_interrupted = watch_signals().map_err(|error| format!("Cannot handle signals: {error}"))?;
     let flag = is_interrupted.clone();
-    let mut memory = stored.clone().unwrap_or_default();
-    let status = Status::read(input);
-    let test = move || {
+    let run = move || {
         let host = LocalHost::new(flag, Upgrader::open()?);
         let name = listed.or_else(|| ask_name(&host)).unwrap_or_else(|| corosync::local_name(None));
+        Ok(test(&host, name))
+    };
+
+    let result = spawn_blocking(run).await.map_err(|error| error.to_string())?;
+    if is_interrupted.load(Ordering::Relaxed) {
+        return Err("The tests were interrupted. The earlier results still apply".to_owned());
+    }
+    result
+}
+
+/// Returns the primitives whose new parameters fail their validation on this node. Only root can try that.
+pub(crate) async fn validate_change(
+    current: &Input,
+    new: &Document,
+    known: &Surroundings,
+) -> Result<BTreeMap<String, String>, String> {
+    if sys_os::effective_user() != 0 {
+        return Ok(BTreeMap::new());
+    }
+    let [old, new] = [&current.cib, new].map(|cib| Status::read(Input::new(cib.clone(), current.now, current.release)));
+    let known = known.clone();
+    on_host(move |host, name| verify::validate_change([&old, &new], &name, &known, host)).await
+}
+
+/// Sends a node's report to all nodes, and waits until the cluster has delivered it.
+async fn publish(node: &str, is_remote: bool, report: &NodeReport) -> core_diagnosis::Answer<()> {
+    let value = report.encode();
+    daemons::write_attribute(NodeReport::ATTRIBUTE, &value, node, is_remote).await?;
+    let echo = async {
+        loop {
+            let values = daemons::read_attribute(NodeReport::ATTRIBUTE).await.map_err(|missing| missing.1)?;
+            if values.iter().any(|(name, own)| name.eq_ignore_ascii_case(node) && own.as_ref() == Some(&value)) {
+                return Ok::<_, Silence>(());
+            }
+            tokio::time::sleep(ECHO_INTERVAL).await;
+        }
+    };
+    daemons::ask(Source::Attributes, echo).await
+}
+
+/// Tests this node and publishes the results. The error is a text for users.
+pub(crate) async fn run(input: Input, mut surroundings: Surroundings, journal: &Path) -> Result<Verified, String> {
+    let stored = files::read_memory();
+    let known = surroundings.clone();
+    let mut memory = stored.clone().unwrap_or_default();
+    let status = Status::read(input);
+    let test = move |host: &LocalHost, name: String| {
         let node =
             status.nodes.find(&name).ok_or(format!("The CIB has no node {name}. Wait until this node has joined"))?;
-        let report = verify(&status, node, &known, &host, &mut memory);
+        let report = verify::verify(&status, node, &known, host, &mut memory);
         Ok::<_, String>((status, node, report, memory))
     };
-    let (status, node, report, memory) = spawn_blocking(test).await.map_err(|error| error.to_string())??;
-    if is_interrupted.load(Ordering::Relaxed) {
-        return Err("verify was interrupted. The earlier results still apply".to_owned());
-    }
+    let (status, node, report, memory) = on_host(test).await??;
 
     let name = status[node].name.clone();
-    let published = exchange::publish(&name, status.is_guest_or_remote(node), &report).await;
-    surroundings.reports =
-        published.ok_or("Pacemaker's attribute daemon did not take the results. Check that it runs, and try again")?;
+    let published = publish(&name, status.is_guest_or_remote(node), &report).await;
+    published.map_err(|missing| format!("The results were not published. {missing}"))?;
+    // This also stores the new defects.
+    surroundings.reports = Cluster::ask(journal).await.survey.surroundings().reports.clone();
 
     let readiness = Readiness::read(&status, &surroundings);
     let mut findings = readiness.findings().to_vec();

@@ -5,6 +5,7 @@ mod agent;
 mod arguments;
 mod cleanup;
 mod constraints;
+mod defects;
 mod history;
 mod parameter;
 mod pin;

@@ -155,6 +155,13 @@ impl<'a> Job<'a> {
         let name = self.name()?;
         check_temporary(self.status, pins)
             .map_err(|reason| Failure::new(exit::UNSATISFIED, format_args!("Resource '{name}' not moved: {reason}")))?;
+        if !self.options.force
+            && cib.is_local()
+            && let Some(reason) = super::defects::find_objection(self.status, pins)
+        {
+            let text = format_args!("Resource '{name}' not moved: {reason}. Use --force to move it anyway");
+            return Err(Failure::new(exit::UNSATISFIED, text));
+        }
         let mut waiter = Waiter::for_change(cib, self.options.timeout, self.status.input.release)?;
         let (backup, remedy) =
             (Backup::take(cib, self.status, pins)?, format!("crm_resource --clear --resource {name}"));

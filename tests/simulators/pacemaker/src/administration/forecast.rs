@@ -1,10 +1,10 @@
-//! Compares what `cluster-status check` predicts for the loss of a node with what then happens.
+//! Compares what `cluster-status check` predicts for the loss of a node, and `preview` for its standby, with what then happens.
 
 use super::Administrator;
-use crate::Cluster;
-use core_diagnosis::{Check, Corosync, Fault, Outlook, Surroundings, Votes};
-use core_status::Input;
-use scenario::{Flaw, Host, Resource, Role, Rule, Scenario, Step};
+use crate::{Cluster, corosync::Corosync as Ring};
+use core_diagnosis::{Check, Corosync, Fault, Outlook, Preview, Surroundings, Votes, with_standby};
+use core_status::{Input, Status};
+use scenario::{Command, Flaw, Host, Resource, Role, Rule, Scenario, Step};
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -16,7 +16,27 @@ const RECOVERY: Duration = Duration::from_secs(200);
 const EXPIRY: Duration = Duration::from_secs(21);
 
 /// Takes the steps of a scenario up to a random calm state, cuts the power of a random node for good, and compares.
+///
+/// Only a cluster on the model of corosync can be copied. That one tries each loss and each standby, also while a random member is
+/// in maintenance.
 pub(crate) fn run(cluster: &mut Cluster, scenario: &Scenario) -> Result<Duration, Flaw> {
+    let waited = reach_calm(cluster, scenario)?;
+    let mut losses = predict_losses(&read_status(cluster)?, scenario);
+    let outlook = losses.swap_remove(cluster.random.below(losses.len() as u64) as usize);
+    compare_loss(cluster, scenario, &outlook)?;
+
+    let model = &mut Cluster::new(scenario.seed, &scenario.configuration, Ring::Model, cluster.is_traced);
+    reach_calm(model, scenario)?;
+    compare_all(model, scenario)?;
+
+    let members = online_members(&read_status(model)?);
+    let maintenance = Step::Run(members[0], Command::NodeMaintenance(model.random.choose(&members), true));
+    Administrator::take_steps(model, &[(Duration::ZERO, maintenance), (EXPIRY, Step::AwaitCommands)])?;
+    compare_all(model, scenario)?;
+    Ok(waited)
+}
+
+fn reach_calm(cluster: &mut Cluster, scenario: &Scenario) -> Result<Duration, Flaw> {
     let calm = scenario.steps.iter().enumerate().filter(|(_, (_, step))| *step == Step::Check);
     let ends: Vec<usize> = calm.map(|(index, _)| index + 1).collect();
     let steps = if ends.is_empty() { &scenario.steps } else { &scenario.steps[..cluster.random.choose(&ends)] };
@@ -24,23 +44,56 @@ pub(crate) fn run(cluster: &mut Cluster, scenario: &Scenario) -> Result<Duration
 
     // The check describes the present. A fenced member may still be rebooting, and a failure may be about to expire.
     Administrator::take_steps(cluster, &[(EXPIRY, Step::Repair), (Duration::ZERO, Step::Check)])?;
+    Ok(waited)
+}
 
-    let mut outlooks = predict(cluster)?;
-    // A guest has no power of its own.
-    outlooks.retain(|outlook| scenario.configuration.guests().all(|(guest, _)| guest.name() != outlook.fault.node()));
-    let outlook = outlooks.swap_remove(cluster.random.below(outlooks.len() as u64) as usize);
-    let host = Host::named(outlook.fault.node()).expect("a host of the scenario");
-    cluster.trace(&format!("PREDICTED {outlook:?}"));
+fn host_of(outlook: &Outlook) -> Host {
+    Host::named(outlook.fault.node()).expect("a host of the scenario")
+}
 
+fn compare_all(cluster: &Cluster, scenario: &Scenario) -> Result<(), Flaw> {
+    let status = read_status(cluster)?;
+    for outlook in predict_losses(&status, scenario) {
+        compare_loss(&mut cluster.clone(), scenario, &outlook)?;
+        compare_standby(&mut cluster.clone(), &status, host_of(&outlook))?;
+    }
+    Ok(())
+}
+
+/// Takes a step, and returns the resources that have then lost their last instance or their last promoted one.
+fn find_lost(cluster: &mut Cluster, step: Step) -> Result<BTreeSet<&'static str>, Flaw> {
     // A member that has missed its own fencing from the disks does not know of it, and neither does the CIB.
     let unaware: Vec<usize> = (0..cluster.members().len()).filter(|node| !cluster.has_disks(*node)).collect();
     let before = services(cluster, &unaware);
 
     let mut administrator = Administrator::new(cluster);
-    administrator.take_step(Step::PowerOff(host))?;
+    administrator.take_step(step)?;
     administrator.wait(RECOVERY)?;
-    let lost: BTreeSet<&str> =
-        before.difference(&services(cluster, &unaware)).map(|(resource, _)| resource.id()).collect();
+    Ok(before.difference(&services(cluster, &unaware)).map(|(resource, _)| resource.id()).collect())
+}
+
+fn compare_standby(cluster: &mut Cluster, status: &Status, host: Host) -> Result<(), Flaw> {
+    let new = with_standby(Input::clone(&status.input), host.name()).expect("a node of the CIB");
+    let preview = Preview::of(Input::clone(&status.input), &new, &Surroundings::default(), &mut |_, _| ());
+    cluster.trace(&format!("PREDICTED {preview:?}"));
+
+    let lost = find_lost(cluster, Step::Run(online_members(status)[0], Command::Standby(host, true)))?;
+    let predicted: BTreeSet<&str> = preview.outages.iter().flat_map(|own| &own.resources).map(String::as_str).collect();
+    if lost != predicted {
+        return Err((
+            Rule::Forecast,
+            format!("with {host:?} in standby, {lost:?} are down, but the preview says {predicted:?}"),
+        ));
+    }
+    Ok(())
+}
+
+/// Cuts the power of a node for good.
+fn compare_loss(cluster: &mut Cluster, scenario: &Scenario, outlook: &Outlook) -> Result<(), Flaw> {
+    let host = host_of(outlook);
+    cluster.trace(&format!("PREDICTED {outlook:?}"));
+
+    let lost = find_lost(cluster, Step::PowerOff(host))?;
     let predicted: BTreeSet<&str> = outlook.down.iter().flat_map(|down| &down.resources).map(String::as_str).collect();
     // the check cannot know which starts will wait for the connection
     let is_uncertain = host.is_remote() && scenario.configuration.connects_for_ever() && !outlook.is_survived();
@@ -51,26 +104,36 @@ pub(crate) fn run(cluster: &mut Cluster, scenario: &Scenario) -> Result<Duration
     if lost != predicted && !is_uncertain && !is_cautious {
         return Err((Rule::Forecast, format!("without {host:?}, {lost:?} are down, but the check says {predicted:?}")));
     }
-    Ok(waited)
+    Ok(())
+}
+
+fn read_status(cluster: &Cluster) -> Result<Status, Flaw> {
+    let status =
+        cluster.find_dc().and_then(|dc| Some(cluster.read_status(dc, cluster.nodes[dc].current_cib()?.clone())));
+    status.ok_or_else(|| (Rule::Leader, "no DC has a CIB".to_owned()))
+}
+
+fn online_members(status: &Status) -> Vec<Host> {
+    let online = status.nodes.ids().filter(|node| status[*node].online && !status.is_guest_or_remote(*node));
+    online.filter_map(|node| Host::named(&status[node].name)).collect()
 }
 
 /// Returns what the check predicts for the loss of each node.
-fn predict(cluster: &Cluster) -> Result<Vec<Outlook>, Flaw> {
-    let status =
-        cluster.find_dc().and_then(|dc| Some(cluster.read_status(dc, cluster.nodes[dc].current_cib()?.clone())));
-    let status = status.ok_or_else(|| (Rule::Leader, "no DC has a CIB".to_owned()))?;
+fn predict_losses(status: &Status, scenario: &Scenario) -> Vec<Outlook> {
     // the simulated corosync always expects three votes
     let online = status.nodes.ids().filter(|node| status[*node].online && !status.is_guest_or_remote(*node));
     let members: BTreeMap<String, u32> = online.map(|node| (status[node].id.clone(), 1)).collect();
     let votes = Votes { total: members.values().sum(), members, expected: 3, needed: 2, ..Votes::default() };
     let surroundings =
         Surroundings { corosync: Some(Corosync { votes, ..Corosync::default() }), ..Surroundings::default() };
-    let input = status.input;
-    let mut check = Check::new(Input::new(input.cib.clone(), input.now, input.release), &surroundings);
+    let mut check = Check::new(Input::clone(&status.input), &surroundings);
     while check.survives_any_loss().is_none() {
         check.step();
     }
-    Ok(check.outlooks().iter().filter(|outlook| matches!(outlook.fault, Fault::Loss { .. })).cloned().collect())
+
+    // A guest has no power of its own.
+    let is_host = |name: &str| scenario.configuration.guests().all(|(guest, _)| guest.name() != name);
+    check.outlooks().iter().filter(|own| matches!(&own.fault, Fault::Loss { node } if is_host(node))).cloned().collect()
 }
 
 /// Returns the roles in which each resource works on any node that has its disks, or is `unaware` that it lacks them. A

@@ -29,6 +29,7 @@ get /metrics | grep 'sbd_timeouts{.*type="watchdog"} 7'
 systemctl stop cluster-status
 while systemctl is-active cluster-status-sbd.service cluster-status-sbd.socket; do sleep 1; done
 # The timer is off until the user enables it, and its service is skipped while the cluster is stopped.
+test -s /usr/share/cluster-status/schema.json
 for name in mariadb postgresql redis; do test -x /usr/libexec/cluster-status/$name; done
 [ "$(systemctl is-enabled cluster-status-verify.timer)" = disabled ]
 systemctl start cluster-status-verify.timer cluster-status-verify.service

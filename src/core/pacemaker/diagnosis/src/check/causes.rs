@@ -1,7 +1,7 @@
 //! Finds out why services stay down after a fault, and why a node is not fenced.
 
 use super::{Bench, Down, Fault, Outlook, evidence, timeouts::timeout_of};
-use crate::{Instance, advice, forecast::service_of, readiness::subjects::read_locations};
+use crate::{advice, forecast::service_of, readiness::subjects::read_locations};
 use core_agents::FENCER_LOST;
 use core_cib_model::values::INFINITY;
 use core_scheduler::{Bond, Ground, Motive, Plan, Tense, enumerate};
@@ -41,7 +41,10 @@ impl Bench {
     /// services if a node is not fenced although none suffers from that.
     pub(super) fn explain_down(&self, outlook: &Outlook, plan: &Plan, survivors: &[&str]) -> Vec<Down> {
         let general = match outlook.unfenced.first() {
-            _ if survivors.is_empty() => Some(Down::because("no other node is left".to_owned(), "Add a node")),
+            _ if survivors.is_empty() => {
+                let advice = advice::for_missing_nodes(&self.status).unwrap_or_else(|| "Add a node".to_owned());
+                Some(Down::because("no other node is left".to_owned(), advice))
+            }
             Some(node) => Some(self.why_unfenced(outlook, node, survivors)),
             None => None,
         };
@@ -78,9 +81,7 @@ impl Bench {
 
     /// Returns whether a service has lost all its instances, or its last promoted one.
     pub(super) fn is_down(&self, outlook: &Outlook, name: &str) -> bool {
-        let has_promoted = |instances: &[Instance]| instances.iter().any(|instance| instance.is_promoted);
-        let was_promoted = self.services.get(name).is_some_and(|before| has_promoted(before));
-        outlook.changed.get(name).is_some_and(|now| now.is_empty() || (was_promoted && !has_promoted(now)))
+        outlook.changed.contains_key(name) && self.has_lost(name, &outlook.changed)
     }
 
     /// Returns the first cause for which a service is down.
@@ -122,15 +123,21 @@ impl Bench {
             let reason = format!("the quorum device does not vote, so that there is no quorum to fence {node}");
             Down::because(reason, advice::QUORUM_DEVICE)
         } else if !outlook.has_quorum {
-            Down::because(format!("the other nodes have no quorum, and {node} is never fenced"), advice::QUORUM)
+            Down::because(
+                format!("the other nodes have no quorum, and {node} is never fenced"),
+                advice::for_quorum(&self.status),
+            )
         } else if matches!(outlook.fault, Fault::LossWithoutDevice { .. }) {
             let advice = "Add a second device or sbd as another fencing level";
             Down::because(format!("nothing else can fence {node}"), advice)
-        } else if self.coverage.can_fence(node, survivors, None) {
-            Down::because(format!("{node} is not fenced during maintenance"), advice::MAINTENANCE)
-        } else {
+        } else if !self.coverage.can_fence(node, survivors, None) {
             let (obstacles, advice) = self.why_unfenceable(node, survivors);
             Down::because(format!("no remaining node has a device that can fence {node}{obstacles}"), advice)
+        } else if self.status.options.maintenance_mode {
+            Down::because(format!("{node} is not fenced during maintenance"), advice::MAINTENANCE)
+        } else {
+            let advice = format!("This check does not know why. Simulate the loss of {node} with crm_simulate");
+            Down::because(format!("the scheduler does not fence {node}"), advice)
         }
     }
 

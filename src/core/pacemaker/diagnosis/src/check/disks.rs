@@ -10,11 +10,8 @@ use std::collections::BTreeSet;
 
 /// Returns the outermost resources that depend on the promotion of one of `disks`, also through others.
 fn dependents_of(disks: &[RscId], ties: Vec<Tie>) -> BTreeSet<RscId> {
-    let mut graph = Graph::default();
-    for tie in ties.iter().filter(|tie| tie.is_mandatory && (tie.is_on_promoted || !disks.contains(&tie.primary))) {
-        graph.add(tie.primary, tie.dependent);
-    }
-    disks.iter().flat_map(|disk| graph.reach(*disk)).filter(|rsc| !disks.contains(rsc)).collect()
+    let ties = ties.into_iter().filter(|tie| tie.is_on_promoted || !disks.contains(&tie.primary));
+    Graph::of_dependents(ties).reach_from(disks.to_vec()).into_iter().filter(|rsc| !disks.contains(rsc)).collect()
 }
 
 /// Returns a finding for each file system on DRBD that lacks its colocation or its order. Finds none if the cluster does not manage

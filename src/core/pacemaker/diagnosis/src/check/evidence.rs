@@ -189,22 +189,31 @@ pub(super) fn assumptions(
     delegates: &[&str],
 ) -> Vec<String> {
     let is_general =
-        |finding: &&Finding| finding.severity >= Severity::Critical || ["down", "timeouts"].contains(&finding.kind);
+        |finding: &&Finding| finding.severity > Severity::Warning || ["down", "timeouts"].contains(&finding.kind);
     let mut doubts: Vec<String> = bench.problems.iter().find(is_general).map(unresolved).into_iter().collect();
-
-    // The stop after a failed start can fail, too, and get another node fenced.
-    doubts.extend(failed.iter().map(|(resource, node)| format!("{resource} first fails to start on {node}")));
 
     let is_guest = |name: &str| bench.status.nodes.find(name).is_some_and(|node| bench.status.is_guest(node));
     for target in outlook.fenced.iter().filter(|name| !is_guest(name)) {
         doubts.extend(fencing_doubts(bench, target, delegates, outlook.fault.broken_device()));
     }
+    doubts.extend(untested_takeovers(bench, calls, failed));
+    without_repeats(doubts)
+}
+
+/// Returns what is not tested about the starts and promotions among some calls.
+pub(super) fn untested_takeovers(bench: &Bench, calls: &[Call], failed: &FailedStarts) -> Vec<String> {
+    // The stop after a failed start can fail, too, and get another node fenced.
+    let mut doubts: Vec<String> =
+        failed.iter().map(|(resource, node)| format!("{resource} first fails to start on {node}")).collect();
     for call in calls.iter().filter(|call| is_takeover(bench, call)) {
         let id = tested_id(call).to_owned();
         let subject = if call.task == Task::Promote { Subject::Promotion(id) } else { Subject::Resource(id) };
         doubts.extend(bench.readiness.doubt(&subject, &call.node).or_else(|| warning_about(bench, tested_id(call))));
     }
+    without_repeats(doubts)
+}
 
+fn without_repeats(mut doubts: Vec<String>) -> Vec<String> {
     let mut seen = BTreeSet::new();
     doubts.retain(|doubt| seen.insert(doubt.clone()));
     doubts

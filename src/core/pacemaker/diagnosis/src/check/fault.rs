@@ -12,7 +12,7 @@ use crate::{
 };
 use core_cib_model::values::INFINITY;
 use core_scheduler::{Events, enumerate};
-use core_status::{NodeIndex, Operation, Role, RscFlags, RscId, Status, Task, operation_key};
+use core_status::{NodeIndex, Operation, Role, RscFlags, RscId, Status, Task, operation_key, without_instance};
 use std::{
     collections::{BTreeSet, HashSet},
     fmt,
@@ -148,7 +148,7 @@ impl Outlook {
         let changed = self.changed.iter().filter(|(name, _)| is_own(name));
         Outlook {
             fault: fault.clone(),
-            fenced: self.fenced.clone(),
+            fenced: self.fenced.iter().filter(|name| is_own(name)).cloned().collect(),
             unfenced: self.unfenced.clone(),
             down: Vec::new(),
             restarted: self.restarted.iter().filter(|name| is_own(name)).cloned().collect(),
@@ -178,7 +178,16 @@ impl Outlook {
             let finding = Finding::new(severity, fault.kind(), fault.subject(), text).advise(&down.advice);
             Finding { resources: down.resources.clone(), ..finding }
         };
-        self.down.iter().map(describe).collect()
+
+        // One remedy means one cause, although the scheduler may give each service another reason.
+        let mut causes: Vec<Down> = Vec::new();
+        for down in &self.down {
+            match causes.iter_mut().find(|known| known.advice == down.advice) {
+                Some(known) => known.resources.extend_from_slice(&down.resources),
+                None => causes.push(down.clone()),
+            }
+        }
+        causes.iter().map(describe).collect()
     }
 }
 
@@ -307,8 +316,12 @@ impl Bench {
         }
 
         let [if_ready, whole] = [&hoped, actual].map(|forecast| self.compare(first.clone(), forecast));
+        let distinct = self.families.with_one_of(faults);
         let judge = |fault: &Fault| {
-            let family = self.families.members(&self.status, fault.subject());
+            let family = match self.families.of(fault.subject()) {
+                Some(own) if distinct.contains(&own) => self.families.members(&self.status, fault.subject()),
+                _ => [fault.subject(), without_instance(fault.subject())].into(),
+            };
             let is_own = |name: &str| faults.len() == 1 || family.contains(name);
             let calls: Vec<Call> = actual.calls.iter().filter(|call| is_own(&call.resource)).cloned().collect();
             let failed: FailedStarts = failed.iter().filter(|(resource, _)| is_own(resource)).cloned().collect();
@@ -326,7 +339,7 @@ impl Bench {
     }
 
     /// Repeats a simulation while it has new starts on nodes that are not ready. Returns the last repetition, and those starts.
-    fn fail_starts(
+    pub(super) fn fail_starts(
         &self,
         hoped: &Forecast,
         mut events: Events,
@@ -369,9 +382,13 @@ impl Bench {
         let usable = |status: &Status| {
             status.nodes.ids().filter(|node| !status[*node].is_standby() && !status[*node].is_unclean()).count()
         };
-        let failing: HashSet<_> = faults.iter().map(|fault| self.families.of(fault.subject())).collect();
-        let is_victim =
-            |name: &String| !forecast.services.contains_key(name) && !failing.contains(&self.families.of(name));
+        let distinct = self.families.with_one_of(faults);
+        let is_explained = |name: &str| self.families.of(name).is_some_and(|family| distinct.contains(&family));
+        let is_victim = |name: &String| !is_explained(name) && self.has_lost(name, &forecast.services);
+        // The failure of a container fences the node inside it.
+        let is_contained = |name: &String| {
+            is_explained(name) && self.status.nodes.find(name).is_some_and(|node| self.status.is_bundle_node(node))
+        };
 
         // A promotion may move if all these failures would move it, and it arrives somewhere.
         let dragged = self.families.dragged_by(&self.status, faults[0].subject());
@@ -385,10 +402,16 @@ impl Bench {
                 && !has_arrived(&call.resource)
         };
 
-        !forecast.fenced.is_empty()
+        !forecast.fenced.iter().all(is_contained)
             || usable(forecast.last.status()) != usable(&self.status)
             || self.services.keys().any(is_victim)
             || forecast.calls.iter().any(disturbs_base)
+    }
+
+    /// Returns whether a service has no instance among `now`, or has lost its last promoted one.
+    pub(super) fn has_lost(&self, name: &str, now: &Services) -> bool {
+        let has_promoted = |all: &Services| all.get(name).is_some_and(|own| own.iter().any(|own| own.is_promoted));
+        now.get(name).is_none_or(Vec::is_empty) || (has_promoted(&self.services) && !has_promoted(now))
     }
 
     /// Returns what differs after a simulation, without any reasons.

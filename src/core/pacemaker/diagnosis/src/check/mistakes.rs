@@ -1,7 +1,7 @@
 //! Finds well-known mistakes in the configuration.
 
 use super::{Bench, Surroundings, disks, fault::monitor_of, hazards, links, plugs, spelling, timeouts};
-use crate::{Finding, Severity, advice, forecast::service_of, readiness::subjects::configured, shell_word};
+use crate::{Finding, Severity, Unanswered, advice, forecast::service_of, readiness::subjects::configured, shell_word};
 use core_cib_model::options::{FENCING_ENABLED, Setting};
 use core_fencer::Means;
 use core_scheduler::{Plan, enumerate};
@@ -17,6 +17,7 @@ pub(super) fn find(bench: &Bench, surroundings: &Surroundings, plan: &Plan) -> V
     let members = status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node));
     let members: Vec<&str> = members.map(|node| status[node].name.as_str()).collect();
     let mut findings = of_fencing(bench, &members);
+    findings.extend(surroundings.unanswered.iter().map(Unanswered::finding));
     findings.extend(of_fence_race(bench, &members));
     findings.extend(timeouts::of_fencing(bench, &members, surroundings));
     findings.extend(timeouts::find_unreadable(status, surroundings));

@@ -21,8 +21,8 @@ pub use surroundings::{Corosync, DlmProtocol, Sbd, Surroundings, Votes};
 pub(crate) use timeouts::timeout_of;
 
 use crate::{
-    Certainty, Finding, Reach, Readiness, Services, Severity, Verdict,
-    forecast::{Forecast, delegates, input_like},
+    Certainty, Finding, NodeReport, Readiness, Services, Severity, Verdict, abridge,
+    forecast::{Forecast, delegates, input_like, services},
     readiness::subjects::{agent_name, configured, instance_on, is_promotable},
     trigger::set_attribute,
 };
@@ -30,9 +30,11 @@ use core_cib_model::status::NodeState;
 use core_fencer::Coverage;
 use core_scheduler::{Events, inject};
 use core_status::{Input, Role, RscFlags, RscId, Status};
+use core_xml::Document;
 use families::Families;
+use serde::{Deserialize, Serialize};
 use std::{
-    collections::{BTreeMap, VecDeque},
+    collections::{BTreeMap, BTreeSet, VecDeque},
     iter::repeat,
     sync::Arc,
 };
@@ -87,12 +89,103 @@ impl Trial {
 }
 
 /// The part of a check that belongs to the [`Verdict`].
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(bound(deserialize = "'de: 'static"))]
 pub struct Risks {
     /// What keeps a failover from working or endangers data, and all that `verify` has found.
     pub(crate) findings: Vec<Finding>,
-    /// What `verify` does not cover, as clauses.
-    pub(crate) gaps: Vec<String>,
+    /// What it does not cover, as clauses.
+    pub gaps: Vec<String>,
+    /// Whether the loss of each node was simulated.
+    pub is_complete: bool,
+}
+
+impl Risks {
+    /// Takes the simulated losses of an earlier check in place of those that are missing.
+    pub fn complete(&mut self, earlier: Risks) {
+        let is_missing =
+            |old: &Finding| old.kind == "node-loss" && self.findings.iter().all(|own| own.id() != old.id());
+        let missing: Vec<Finding> = earlier.findings.into_iter().filter(is_missing).collect();
+        self.findings.extend(missing);
+        self.is_complete = earlier.is_complete;
+    }
+}
+
+/// What a cluster does from a state on if fencing works, and starts fail where `verify` has found a defect.
+pub(crate) struct Prediction {
+    /// What it would do if all starts succeeded, unless that is the same.
+    pub(crate) hoped: Option<Forecast>,
+    pub(crate) forecast: Forecast,
+    /// The services that a defect keeps down, and the promotions of unfit replicas.
+    pub(crate) defects: Vec<Down>,
+    /// What the starts rely on, but is not tested, as clauses.
+    pub(crate) assumptions: Vec<String>,
+}
+
+impl Prediction {
+    pub(crate) fn of(status: Status, surroundings: &Surroundings) -> Prediction {
+        let hoped = Forecast::of(status.clone(), &|_| true);
+        let bench = Bench { services: hoped.services.clone(), ..Bench::new(status, surroundings) };
+        let (corrected, failed) = bench.fail_starts(&hoped, Events::default(), &|_| true);
+        let (forecast, hoped) = match corrected {
+            Some(corrected) => (corrected, Some(hoped)),
+            None => (hoped, None),
+        };
+
+        // With migration-threshold=0, the scheduler insists on a start however often it has failed.
+        let mut working = forecast.services.clone();
+        for (resource, node) in evidence::failed_starts(&bench, &forecast.calls) {
+            working.entry(resource).or_default().retain(|instance| instance.node != node);
+        }
+        let mut defects = Vec::new();
+        for name in bench.services.keys().filter(|name| bench.has_lost(name, &working)) {
+            causes::add_down(&mut defects, name, evidence::blame(&bench, name, &failed));
+        }
+        defects.extend(evidence::unfit_promotions(&bench, &forecast.calls));
+
+        let assumptions = evidence::untested_takeovers(&bench, &forecast.calls, &failed);
+        Prediction { hoped, forecast, defects, assumptions }
+    }
+}
+
+/// Returns the defects that `verify` knows against what a cluster would do with another CIB, as clauses.
+#[must_use]
+pub fn find_known_defects(model: &Input, cib: Document, reports: BTreeMap<String, NodeReport>) -> Vec<String> {
+    let surroundings = Surroundings { reports, ..Surroundings::default() };
+    let bench = Bench::new(Status::read(input_like(model, cib)), &surroundings);
+    let calls = Forecast::of(bench.status.clone(), &|_| true).calls;
+
+    let failed = evidence::failed_starts(&bench, &calls);
+    let starts = failed.first().map(|(resource, _)| evidence::blame(&bench, resource, &failed));
+    starts.into_iter().chain(evidence::unfit_promotions(&bench, &calls)).map(|down| down.reason).collect()
+}
+
+impl Bench {
+    /// Prepares simulations of a cluster as it is.
+    fn new(status: Status, surroundings: &Surroundings) -> Bench {
+        let mut coverage = surroundings.coverage(&status.input);
+        let readiness = Arc::new(Readiness::new(&status, &coverage, surroundings));
+        let failed_fencings = evidence::failed_fencings(&status, &surroundings.fencing);
+        evidence::restrict(&mut coverage, &readiness, &failed_fencings);
+        for device in
+            status.resources.all_primitives().into_iter().filter(|rsc| status[*rsc].is(RscFlags::FENCE_DEVICE))
+        {
+            for node in causes::nodes_of_failed_device(&status, device) {
+                coverage.remove(&status.resources.definition(device).id, node);
+            }
+        }
+
+        Bench {
+            families: Arc::new(Families::find(&status)),
+            services: services(&status),
+            coverage: Arc::new(coverage),
+            votes: Votes::default(),
+            readiness,
+            failed_fencings,
+            problems: Arc::default(),
+            status,
+        }
+    }
 }
 
 /// Returns the state of a cluster. A CIB without the state of any node stands for a cluster whose nodes have all just started.
@@ -170,42 +263,27 @@ fn after(status: &Status, events: &Events) -> Status {
 /// For the failure of a device, returns what follows the same loss while it works: the first outlook for its node.
 fn plain_loss(outlooks: &[Outlook], fault: &Fault) -> Option<Outlook> {
     let is_about_device = matches!(fault, Fault::LossWithoutDevice { .. });
-    outlooks.iter().find(|outlook| is_about_device && outlook.fault.node() == fault.node()).cloned()
+    is_about_device.then(|| outlooks.iter().find(|outlook| outlook.fault.node() == fault.node()).cloned())?
 }
 
 impl Check {
     /// Begins a check. It is about the cluster as it will be when it has done what it has to do now.
     #[must_use]
     pub fn new(input: Input, surroundings: &Surroundings) -> Check {
-        let status = started(input);
-        let mut coverage = surroundings.coverage(&status.input);
-        let readiness = Arc::new(Readiness::new(&status, &coverage, &surroundings.reports));
-        let failed_fencings = evidence::failed_fencings(&status, &surroundings.fencing);
-        evidence::restrict(&mut coverage, &readiness, &failed_fencings);
-        for device in
-            status.resources.all_primitives().into_iter().filter(|rsc| status[*rsc].is(RscFlags::FENCE_DEVICE))
-        {
-            for node in causes::nodes_of_failed_device(&status, device) {
-                coverage.remove(&status.resources.definition(device).id, node);
-            }
+        let mut bench = Bench::new(started(input), surroundings);
+        let members = delegates(&bench.status);
+        let can_fence = |node: &str| bench.coverage.can_fence(node, &members, None);
+        let hoped = Forecast::of(bench.status.clone(), &can_fence);
+        let forecast = bench.fail_starts(&hoped, Events::default(), &can_fence).0.unwrap_or(hoped);
+        if !forecast.plans.is_empty() {
+            let input = &forecast.last.status().input;
+            bench.status = Status::read(input_like(input, input.cib.clone()));
+            bench.families = Arc::new(Families::find(&bench.status));
         }
-        let members = delegates(&status);
-        let forecast = Forecast::of(status.clone(), &|node| coverage.can_fence(node, &members, None));
-        let input = &forecast.last.status().input;
-        let status =
-            if forecast.plans.is_empty() { status } else { Status::read(input_like(input, input.cib.clone())) };
-        let votes = surroundings.corosync.as_ref().map_or_else(|| Votes::assume(&status), |own| own.votes.clone());
+        bench.services = forecast.services;
+        bench.votes =
+            surroundings.corosync.as_ref().map_or_else(|| Votes::assume(&bench.status), |own| own.votes.clone());
 
-        let mut bench = Bench {
-            families: Arc::new(Families::find(&status)),
-            status,
-            services: forecast.services,
-            coverage: Arc::new(coverage),
-            votes,
-            readiness,
-            failed_fencings,
-            problems: Arc::default(),
-        };
         let mistakes = mistakes::find(&bench, surroundings, &forecast.last);
         let accepted = surroundings.accepted.clone();
         let judged = mistakes.iter().map(|finding| accepted.apply(finding.clone()));
@@ -304,25 +382,36 @@ impl Check {
         merge::by_cause(wanted)
     }
 
-    /// Returns what the verdict needs. `None` until all losses were simulated.
+    /// Returns what the verdict needs, as far as it is known.
     #[must_use]
-    pub fn risks(&self) -> Option<Risks> {
-        self.survives_any_loss()?;
-        let readiness = &self.bench.readiness;
-        let is_risk = |finding: &Finding| {
-            finding.severity >= Severity::Critical
-                || (finding.severity > Severity::Ok && readiness.findings().contains(finding))
+    pub fn risks(&self) -> Risks {
+        let Bench { readiness, services, problems, .. } = &self.bench;
+        let is_risk = |finding: &Finding| match finding.severity {
+            // Without a monitor, the cluster would not notice that a service is down.
+            Severity::Warning if finding.kind == "no-monitor" => services.contains_key(&finding.subject),
+            Severity::Warning => readiness.findings().contains(finding),
+            severity => severity == Severity::Critical,
         };
-        Some(Risks { findings: self.select(is_risk), gaps: readiness.gaps() })
+
+        let mut gaps = readiness.gaps();
+        let others: BTreeSet<&str> = problems
+            .iter()
+            .filter(|own| own.severity == Severity::Warning && own.kind != "down" && !is_risk(own))
+            .map(|own| own.kind)
+            .collect();
+        if !others.is_empty() {
+            gaps.push(format!("check also warns of {}", abridge(others)));
+        }
+        Risks { findings: self.select(is_risk), gaps, is_complete: self.certainty().is_some() }
     }
 
     /// Returns the verdict on the cluster once it has done what it has to do now.
     #[must_use]
     pub fn verdict_at_rest(&self) -> Verdict {
-        let mut verdict = Verdict::of(&self.bench.status, Reach::default());
+        let mut verdict = Verdict::within(&self.bench.status, &Surroundings::default(), &[]);
         // No simulation elects a DC.
         verdict.findings.retain(|finding| finding.kind != "no-dc");
-        verdict.with_risks(self.risks().as_ref())
+        verdict.with_risks(&self.risks())
     }
 
     /// Returns the worst severity of the findings.

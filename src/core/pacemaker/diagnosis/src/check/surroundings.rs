@@ -1,7 +1,7 @@
 //! What a check needs to know beside the CIB.
 
 use super::Accepted;
-use crate::NodeReport;
+use crate::{NetworkFault, NodeReport, Unanswered};
 use core_agents::{AgentDescription, FENCE_PREFIX};
 use core_fencer::Coverage;
 use core_messages::fencer::HistoryEntry;
@@ -65,6 +65,10 @@ pub struct Corosync {
     pub detection: Duration,
     /// The `sync_timeout` of the quorum device, if there is one.
     pub device_sync: Option<Duration>,
+    /// The members that do not answer on each link, by its number.
+    pub down_links: BTreeMap<usize, Vec<String>>,
+    /// The faults of the network that it works round.
+    pub faults: Vec<NetworkFault>,
 }
 
 /// The settings of sbd.
@@ -102,6 +106,10 @@ pub struct Surroundings {
     pub reports: BTreeMap<String, NodeReport>,
     /// The fencer's history.
     pub fencing: Vec<HistoryEntry>,
+    /// The sources that were asked in vain.
+    pub unanswered: Vec<Unanswered>,
+    /// The primitives whose new parameters fail their validation, each with the reason.
+    pub rejected: BTreeMap<String, String>,
 }
 
 impl Surroundings {

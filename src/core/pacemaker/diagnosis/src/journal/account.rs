@@ -4,7 +4,7 @@ use super::{
     Absence, Entry, Fact, Interruption, Journal, Level, Link, Millis, Observation, Origin, Presence, Sign,
     incident::{CALM, Incident, within},
 };
-use core_scheduler::{Happening, Tense, enumerate};
+use core_scheduler::{Happening, Story, Tense, enumerate};
 use core_status::{Input, RscId, Status};
 use std::{collections::BTreeMap, ops::Range};
 
@@ -17,9 +17,9 @@ const NOTICEABLE: Millis = 500;
 #[derive(Clone, Debug)]
 pub struct Present {
     /// The names of its primitives in the history.
-    names: Vec<String>,
-    status: Status,
-    rsc: RscId,
+    pub(crate) names: Vec<String>,
+    pub(crate) status: Status,
+    pub(crate) rsc: RscId,
 }
 
 impl Present {
@@ -44,8 +44,8 @@ impl Present {
     }
 
     /// Returns what the cluster intends to do with the resource.
-    fn plan(&self) -> String {
-        crate::plan(self.status.clone()).0.story(self.rsc).tell(Tense::Present, None)
+    pub(crate) fn plan(&self) -> Story {
+        crate::plan(self.status.clone()).0.story(self.rsc)
     }
 }
 
@@ -58,6 +58,8 @@ pub struct Account<'a> {
     pub absence: Option<Absence<'a>>,
     /// When its incident began.
     pub incident_start: Millis,
+    /// The plan that its facts come from, if the node has not seen them happen.
+    pub planned: Option<&'a Story>,
     journal: &'a Journal,
     /// All interruptions of its incident.
     others: Vec<Interruption<'a>>,
@@ -94,7 +96,15 @@ impl Journal {
         let is_behind = |own: &Absence<'_>| Some(&own.node) == cause.node.as_ref() && own.covers(interruption.at);
         let has_lost_node = matches!(cause.origin, Origin::Loss | Origin::Fencing);
         let absence = if has_lost_node { self.absences().into_iter().rfind(is_behind) } else { None };
-        Some(Account { interruption, absence, incident_start: incident.time.start, journal: self, others, present })
+        Some(Account {
+            interruption,
+            absence,
+            incident_start: incident.time.start,
+            planned: None,
+            journal: self,
+            others,
+            present,
+        })
     }
 }
 
@@ -127,7 +137,10 @@ pub(super) fn times(count: usize) -> String {
 impl<'a> Account<'a> {
     /// Returns each link of the cause, with what has become of its resource if that was interrupted.
     pub fn links(&self) -> impl Iterator<Item = (&'a Link, Option<Happening>)> {
-        self.interruption.fall.cause.chain.iter().map(|link| {
+        self.interruption.fall.cause.chain.iter().enumerate().map(|(index, link)| {
+            if let Some(chapter) = self.planned.and_then(|story| story.chapters().get(index)) {
+                return (link, Some(chapter.happening.clone()));
+            }
             let all = [&self.interruption].into_iter().chain(&self.others);
             (link, all.into_iter().find(|own| own.fall.place.resource == link.resource).map(Interruption::happening))
         })
@@ -187,6 +200,10 @@ impl<'a> Account<'a> {
         let (name, node, begin) = (&fall.place.resource, &fall.place.node, clock(at));
         let is_demotion = fall.from == Level::Promoted;
         let event = match end {
+            _ if self.planned.is_some() && self.awaited_fencing().is_some() => {
+                format!("{name} is not recovered from {node} yet")
+            }
+            _ if let Some(story) = self.planned => format!("{} at {begin}", story.end().event(Tense::Past)),
             Some(end) if is_migration => {
                 format!("{name} migrated from {node} to {} at {begin}", end.node.unwrap_or_default())
             }
@@ -242,7 +259,7 @@ impl<'a> Account<'a> {
     fn tell_uncertainty(&self) -> Option<String> {
         let fall = self.interruption.fall;
         match fall.unnoticed {
-            _ if fall.cause.origin == Origin::Unseen => None,
+            _ if fall.cause.origin == Origin::Unseen || self.planned.is_some() => None,
             Some(..NOTICEABLE) => None,
             Some(_) if self.interruption.end.is_some() => None,
             Some(limit) => Some(format!("The fault may have gone unnoticed for up to {}.", format_upper_bound(limit))),
@@ -313,7 +330,7 @@ impl<'a> Account<'a> {
 
     fn tell_end(&self, clock: &dyn Fn(Millis) -> String) -> Option<String> {
         let Interruption { fall, end, is_migration, .. } = self.interruption;
-        let end = end.filter(|_| !is_migration)?;
+        let end = end.filter(|end| !is_migration && (self.planned.is_none() || end.at > self.interruption.at))?;
         let (name, time) = (&fall.place.resource, clock(end.at));
         let Some(node) = end.node else { return Some(format!("{name} was removed from the configuration by {time}.")) };
         let verb = match (fall.from, end.is_found) {
@@ -369,7 +386,10 @@ impl<'a> Account<'a> {
             if let Some(Entry { at, fact: Fact::Begin { place, task } }) = last {
                 told.push(format!("It waits for the {task} of {place}, which began at {}.", clock(*at)));
             }
-            told.extend(self.present.map(|present| format!("The cluster's plan: {}", present.plan())));
+            told.extend(
+                self.present
+                    .map(|present| format!("The cluster's plan: {}", present.plan().tell(Tense::Present, None))),
+            );
         }
         told.join(" ")
     }

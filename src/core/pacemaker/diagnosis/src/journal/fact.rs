@@ -235,7 +235,7 @@ impl Cause {
     }
 
     /// Returns a cause that lies with the instance itself or with its node.
-    pub(super) fn direct(origin: Origin, place: &Place, reason: String) -> Cause {
+    pub(crate) fn direct(origin: Origin, place: &Place, reason: String) -> Cause {
         Cause {
             origin,
             node: Some(place.node.clone()),

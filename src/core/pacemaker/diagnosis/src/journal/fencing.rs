@@ -31,6 +31,9 @@ pub struct Execution {
     /// The scheduler's reason, if the cluster has asked for it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
+    /// Whether the node has missed it, and has learned of it from the fencer's history. Its line then follows later ones.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_late: bool,
 }
 
 /// Returns why a fencing has failed, or `None` if it has not.

@@ -215,7 +215,8 @@ fn first_cause(entries: &[&Entry], interruptions: &[Interruption<'_>], absences:
         Fact::End { place, task, failure: Some(reason), .. } => {
             Some((*at, format!("{}: its {task} failed on {}: '{reason}'", place.resource, place.node)))
         }
-        Fact::Fencing { .. } | Fact::Observation(Observation { sign: Sign::DoubleRun { .. }, .. }) => {
+        Fact::Fencing { .. }
+        | Fact::Observation(Observation { sign: Sign::DoubleRun { .. } | Sign::DaemonReplaced(_), .. }) => {
             Some((*at, fact.to_string()))
         }
         _ => None,
@@ -247,7 +248,7 @@ enum Root<'a> {
     FailureOn(&'a str),
     /// A change at a time.
     Trigger(Millis, &'a str),
-    /// A cause without a known trigger, with its node if that has shut down.
+    /// A cause without a known trigger, with its node if that has shut down or lost a daemon.
     Other(Origin, Option<&'a str>),
 }
 
@@ -363,6 +364,13 @@ impl<'a> Tracer<'a> {
             }
             Fact::Observation(Observation { sign: Sign::DoubleRun { resource, .. }, .. }) => {
                 (resource, self.trace_failure(resource, None, at))
+            }
+            // A node that returns also learns of old ones.
+            Fact::Observation(Observation { sign: Sign::DaemonReplaced(_), node, at: seen })
+                if at.abs_diff(*seen) < 2 * CALM.unsigned_abs() =>
+            {
+                let root = Root::Other(Origin::Failure, node.as_deref());
+                return Some(self.tie(root, self.find_active(root, at), at));
             }
             Fact::Quorum(false) => {
                 self.quorum_lost_at = at;

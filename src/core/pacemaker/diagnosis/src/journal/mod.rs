@@ -9,6 +9,7 @@
 
 mod absence;
 mod account;
+mod clock;
 mod events;
 mod fact;
 mod fencing;
@@ -79,6 +80,7 @@ pub enum Damage {
 #[derive(Clone, Debug, Default)]
 pub struct Journal {
     entries: Vec<Entry>,
+    correction: Option<clock::Correction>,
 }
 
 fn line(value: &impl Serialize) -> String {
@@ -139,13 +141,44 @@ impl Journal {
         (damaged > 0).then_some(Damage::Lines(damaged))
     }
 
-    /// Adds an entry. Its time is not before that of the last one, even if the clock was set back.
-    pub fn add(&mut self, entry: Entry) {
+    /// Adds an entry. If its time is before that of the last one, the clock was set back.
+    pub fn add(&mut self, mut entry: Entry) {
         if self.entries.len() >= ENTRIES_MAX {
             self.entries.drain(..ENTRIES_MAX / 10);
+            self.correction = None;
         }
-        let at = entry.at.clamp(self.entries.last().map_or(0, |last| last.at), Millis::MAX / 2);
-        self.entries.push(Entry { at, ..entry });
+        entry.at = entry.at.clamp(0, Millis::MAX / 2);
+        if matches!(&entry.fact, Fact::Fencing { execution: Some(Execution { is_late: true, .. }), .. }) {
+            self.insert_fencing(entry);
+            return;
+        }
+
+        clock::follow(&mut self.entries, &mut self.correction, &mut entry);
+        self.entries.push(entry);
+    }
+
+    /// Returns the end of the gap in which a time lies. The time before the journal's begin is none.
+    #[must_use]
+    pub fn gap_around(&self, at: Millis) -> Option<Millis> {
+        let later = incident::within(&self.entries, &(at..Millis::MAX), |entry| entry.at);
+        let gap = later.iter().find(|entry| matches!(entry.fact, Fact::Gap(_)))?;
+        matches!(gap.fact, Fact::Gap(Some(since)) if since <= at).then_some(gap.at)
+    }
+
+    /// Inserts a fencing that the node has missed. A successful one explains the instances that vanished in the same gap.
+    fn insert_fencing(&mut self, entry: Entry) {
+        let place = self.entries.partition_point(|own| own.at <= entry.at);
+        let end = self.gap_around(entry.at);
+        for own in self.entries[place..].iter_mut().filter(|own| Some(own.at) == end) {
+            if let (Fact::Fall(fall), Fact::Fencing { node, failure: None, .. }) = (&mut own.fact, &entry.fact)
+                && fall.cause.origin == Origin::Unseen
+                && fall.place.node == *node
+            {
+                fall.cause = Cause::direct(Origin::Loss, &fall.place, format!("{node} was lost"));
+            }
+        }
+        self.entries.insert(place, entry);
+        self.correction = None;
     }
 
     /// Returns the entries, the oldest first.

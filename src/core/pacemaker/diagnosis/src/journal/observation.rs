@@ -33,6 +33,10 @@ pub enum Sign {
     HostPaused(Millis),
     /// Pacemaker's CIB manager exited.
     PacemakerExited,
+    /// pacemakerd has replaced the daemon with this name, which had crashed or hung.
+    DaemonReplaced(String),
+    /// The wall clock has stepped by this much. A negative step sets it back.
+    ClockStepped(Millis),
     /// A link went up or down.
     Link {
         /// The node at its other end.
@@ -161,7 +165,7 @@ impl Journal {
         let shared = self.entries.iter().rev().filter_map(|entry| match &entry.fact {
             Fact::Node { node, state: Presence::Lost, .. } => Some((entry.at, Sign::Lost(node.clone()))),
             Fact::Observation(Observation { node: None, at, sign }) => match sign {
-                Sign::Watching(_) | Sign::Link { .. } | Sign::DoubleRun { .. } => None,
+                Sign::Watching(_) | Sign::Link { .. } | Sign::DoubleRun { .. } | Sign::ClockStepped(_) => None,
                 Sign::FenceRequest { is_manual: false, .. } => None,
                 _ => Some((*at, sign.clone())),
             },
@@ -219,6 +223,8 @@ impl fmt::Display for Observation {
             }
             Sign::HostPaused(time) => write!(to, "{node} resumed after a pause of {}", format_duration(*time)),
             Sign::PacemakerExited => write!(to, "Pacemaker's CIB manager exited on {node}"),
+            Sign::DaemonReplaced(name) => write!(to, "{name} crashed or hung on {node}, and was replaced"),
+            Sign::ClockStepped(step) => write!(to, "the clock of {node} stepped by {:+} s", step / 1000),
             Sign::Link { peer, number, is_up } => {
                 write!(to, "link {number} from {node} to {peer} went {}", if *is_up { "up" } else { "down" })
             }

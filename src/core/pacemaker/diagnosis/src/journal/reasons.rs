@@ -84,6 +84,24 @@ fn origin_of(motive: &Motive) -> Origin {
     }
 }
 
+fn link_of(chapter: &Chapter) -> Link {
+    Link { resource: chapter.resource.clone(), reason: shorten(&chapter.reasons(Tense::Past)) }
+}
+
+impl Cause {
+    /// Returns the cause that a plan gives.
+    pub(crate) fn of_story(story: &Story, trigger: Option<Trigger>) -> Cause {
+        let first = story.beginning();
+        let motive = first.motives.iter().find(|motive| motive.ground == Ground::NoQuorum).or(first.main_motive());
+        Cause {
+            origin: motive.map_or(Origin::Configuration, origin_of),
+            node: motive.and_then(|motive| motive.nodes.first().cloned()),
+            chain: story.chapters().iter().map(link_of).collect(),
+            trigger: trigger.map(Box::new),
+        }
+    }
+}
+
 impl Reasons {
     /// Returns whether the last plan is that of an action's transition.
     pub(super) fn has_plan_for(&self, key: Option<&TransitionKey>) -> bool {
@@ -173,20 +191,13 @@ impl Reasons {
             let is_about_copies = chapter.motives.iter().all(|motive| motive.ground == Ground::MultiplyActive);
             Some((index + 1, outage.or(self.failures.get(&chapter.resource).filter(|_| is_about_copies))?.clone()))
         };
-        let (told, mut cause) = chapters.iter().enumerate().rev().find_map(earlier_cause).unwrap_or_else(|| {
-            let motives = &story.beginning().motives;
-            let motive =
-                motives.iter().find(|motive| motive.ground == Ground::NoQuorum).or(story.beginning().main_motive());
-            let node = motive.and_then(|motive| motive.nodes.first().cloned());
-            let trigger = self.triggers.get(place).cloned().flatten().map(Box::new);
-            (0, Cause { origin: motive.map_or(Origin::Configuration, origin_of), node, chain: Vec::new(), trigger })
-        });
-        for chapter in &chapters[told..] {
-            cause
-                .chain
-                .push(Link { resource: chapter.resource.clone(), reason: shorten(&chapter.reasons(Tense::Past)) });
+        match chapters.iter().enumerate().rev().find_map(earlier_cause) {
+            Some((told, mut cause)) => {
+                cause.chain.extend(chapters[told..].iter().map(link_of));
+                cause
+            }
+            None => Cause::of_story(story, self.triggers.get(place).cloned().flatten()),
         }
-        cause
     }
 
     /// Returns why the last plan starts a resource in a place, and not where it has failed.

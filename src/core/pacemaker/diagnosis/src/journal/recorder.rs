@@ -172,7 +172,8 @@ impl Recorder {
 
     /// Records the end of a fencing.
     pub fn handle_fencing(&mut self, details: &Details, moment: Moment<'_>) {
-        if details.is_unfencing() {
+        // The fencer of a node that joins reports earlier fencings again. The history has their times.
+        if details.is_unfencing() || !self.sees_cluster() {
             return;
         }
         let Some(node) = details.target.clone() else { return };
@@ -191,6 +192,7 @@ impl Recorder {
             delegate: details.delegate.clone(),
             devices: devices.unwrap_or_default(),
             reason,
+            is_late: false,
         });
 
         // the DC may be lost before it has recorded that. A node that is online may have started its resources since
@@ -276,7 +278,7 @@ impl Recorder {
         let has_fallen = |place: &Place| active.get(place).copied().flatten() < Some(self.instances.at(place).level);
         for place in self.instances.working().filter(has_fallen).collect::<Vec<_>>() {
             let cause = Cause::direct(Origin::Unseen, &place, "this node did not see the cause".to_owned());
-            self.presume_fall(&place, cause, since.map(|since| moment.now - since), moment);
+            self.presume_fall(&place, cause, since.map(|since| moment.now - since).filter(|time| *time >= 0), moment);
         }
         self.record_found(&status, moment);
     }

@@ -10,9 +10,11 @@ pub use edits::{Edit, EditKind};
 pub use refusal::{admission_refusal, version_refusal};
 
 use crate::{
-    Call, Finding, Severity, Verdict, abridge,
-    check::started,
-    forecast::{Forecast, Services, input_like, services},
+    Call, Finding, Severity, Surroundings, Unanswered, Verdict, abridge,
+    check::{Prediction, started},
+    forecast::{Services, input_like, service_of, services},
+    readiness::subjects::reconfigured,
+    verdict::of_resources,
 };
 use core_scheduler::{Happening, Tense, enumerate};
 use core_status::{Input, Status};
@@ -62,8 +64,14 @@ impl Disruption {
 }
 
 /// What a new configuration would do.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Preview {
+    /// The services that the change leaves down, and the unfit replicas that it promotes.
+    pub outages: Vec<Finding>,
+    /// What the prediction relies on, but is not tested, as clauses.
+    pub assumptions: Vec<String>,
+    /// The sources that did not answer, so that defects may be missing.
+    pub unanswered: Vec<Finding>,
     /// The differences from the current configuration.
     pub edits: Vec<Edit>,
     /// What the change stops, restarts, moves, demotes or fences. Interruptions of primaries come first.
@@ -136,11 +144,37 @@ fn find_successors(service: &str, node: &str, before: &Services, after: &Service
     old.iter().any(|own| own == node).then_some(new)
 }
 
-/// Simulates a cluster in which fencing works. Returns its disruptions and its calls of agents.
-fn try_cib(model: &Input, cib: Document) -> (Vec<Disruption>, Vec<Call>) {
+/// Returns the services that stay down, because of a defect or for the scheduler's own reasons.
+fn find_outages(Prediction { hoped, forecast, defects, .. }: &Prediction) -> Vec<Finding> {
+    let plan = &hoped.as_ref().unwrap_or(forecast).last;
+    let status = plan.status();
+    let mut tops = status.resources.outermost().to_vec();
+    tops.retain(|top| status.resources.primitives(*top).into_iter().any(|rsc| service_of(status, rsc).is_some()));
+
+    let mut outages = of_resources(plan, status, &tops);
+    outages.retain(|own| own.severity == Severity::Critical && ["down", "not-promoted"].contains(&own.kind));
+    outages.iter_mut().for_each(|own| own.text.insert_str(0, "After the change: "));
+
+    for down in defects {
+        let text = match &down.resources[..] {
+            [] => format!("After the change: {}", down.reason),
+            names => format!("{} would stay down: {}", enumerate(names), down.reason),
+        };
+        let subject = down.resources.first().map_or("", String::as_str);
+        let finding = Finding::new(Severity::Critical, "down", subject, text).advise(&down.advice);
+        outages.push(Finding { resources: down.resources.clone(), ..finding });
+    }
+    outages
+}
+
+/// Returns all that a cluster does with a CIB, whatever its causes.
+fn try_cib(model: &Input, cib: Document, surroundings: &Surroundings) -> Preview {
     let status = Status::read(input_like(model, cib));
     let before = services(&status);
-    let forecast = Forecast::of(status, &|_| true);
+    let prediction = Prediction::of(status, surroundings);
+    let outages = find_outages(&prediction);
+    let Prediction { forecast, defects, assumptions, .. } = prediction;
+
     let fencing = |node: String| Disruption { subject: node, ..Disruption::default() };
     let mut disruptions: Vec<Disruption> = forecast.fenced.into_iter().map(fencing).collect();
     for plan in &forecast.plans {
@@ -153,7 +187,10 @@ fn try_cib(model: &Input, cib: Document) -> (Vec<Disruption>, Vec<Call>) {
             let subject = plan.status().resources.printable_id(rsc).to_owned();
             let node = happening.interrupted_on().unwrap_or_default();
             let successors = find_successors(&subject, node, &before, &forecast.services);
-            let reason = plan.story(rsc).end().reasons(Tense::Present);
+            // The scheduler would blame failures that are only predicted.
+            let defect = defects.iter().find(|down| down.resources.contains(&subject));
+            let reason =
+                defect.map_or_else(|| plan.story(rsc).end().reasons(Tense::Present), |down| down.reason.clone());
             disruptions.push(Disruption {
                 subject,
                 happening: Some(happening),
@@ -164,51 +201,86 @@ fn try_cib(model: &Input, cib: Document) -> (Vec<Disruption>, Vec<Call>) {
         }
     }
     disruptions.sort_by_key(|own| own.successors.is_none());
-    (disruptions, forecast.calls)
+    Preview { outages, assumptions, disruptions, calls: forecast.calls, ..Preview::default() }
 }
 
 impl Preview {
+    /// Returns what the change itself does, the worst first.
+    #[must_use]
+    pub fn findings(&self) -> Vec<Finding> {
+        let warn = |kind, verb: &str, names: Vec<&str>, advice: &str| {
+            let text = format!("The change {verb} {}", abridge(&names));
+            (!names.is_empty()).then(|| Finding::new(Severity::Warning, kind, "", text).advise(advice))
+        };
+        let deleted = self.edits.iter().filter(|edit| edit.is_deletion()).map(|edit| edit.description.as_str());
+        let disrupted: BTreeSet<&str> = self.disruptions.iter().map(|own| own.subject.as_str()).collect();
+
+        let mut findings = [&self.outages[..], &self.unanswered].concat();
+        findings.extend(warn("deletion", "deletes", deleted.collect(), "Keep a backup of the CIB"));
+        findings.extend(warn("disruption", "disrupts", Vec::from_iter(disrupted), "Make it when that does no harm"));
+        findings
+    }
+
+    /// Returns whether a finding is about a service that the change leaves down.
+    #[must_use]
+    pub fn concerns_outage(&self, finding: &Finding) -> bool {
+        let mut down = self.outages.iter().flat_map(|outage| &outage.resources);
+        down.any(|name| finding.resources.contains(name) || (finding.kind == "failure" && finding.subject == *name))
+    }
+
     /// Returns the verdict on the change. `afterwards` is that on the changed cluster at rest, and `worse` are the findings of
     /// the check that the change adds.
     #[must_use]
     pub fn judge(&self, mut afterwards: Verdict, worse: &[Finding]) -> Verdict {
-        let warn = |kind, verb: &str, names: Vec<&str>| {
-            let text = format!("The change {verb} {}", abridge(&names));
-            (!names.is_empty()).then(|| Finding::new(Severity::Warning, kind, "", text))
-        };
-        let deleted = self.edits.iter().filter(|edit| edit.is_deletion()).map(|edit| edit.description.as_str());
-        let disrupted: BTreeSet<&str> = self.disruptions.iter().map(|own| own.subject.as_str()).collect();
-        let mut added: Vec<Finding> = warn("deletion", "deletes", deleted.collect()).into_iter().collect();
-        added.extend(warn("disruption", "disrupts", disrupted.into_iter().collect()));
-
         // What the change causes comes first, and with its full severity.
         afterwards.findings.retain(|own| {
             worse.iter().all(|new| new.kind != own.kind || (new.subject != own.subject && !own.subject.is_empty()))
         });
         let earlier = std::mem::take(&mut afterwards.findings);
-        afterwards.add(worse.iter().cloned().chain(added).chain(earlier));
-        // A preview is about the configuration, which no link or test changes.
+        let others = worse.iter().cloned().chain(earlier).filter(|finding| !self.concerns_outage(finding));
+        afterwards.add(self.findings().into_iter().chain(others));
+        // A preview is about the configuration, which no link changes.
         Verdict { gaps: Vec::new(), ..afterwards }
     }
 
     /// Compares a cluster with the result of [`with_configuration`]. `progress` gets the number of finished experiments and
     /// that of all.
     #[must_use]
-    pub fn of(current: Input, new: &Document, progress: &mut dyn FnMut(usize, usize)) -> Preview {
-        let current = started(current).input;
-        let old = &current.cib;
+    pub fn of(
+        current: Input,
+        new: &Document,
+        surroundings: &Surroundings,
+        progress: &mut dyn FnMut(usize, usize),
+    ) -> Preview {
+        let status = started(current);
+        let (current, old) = (&status.input, &status.input.cib);
         let edits = edits::find(old, new);
-        let (baseline, _) = try_cib(&current, old.clone());
-        let (all, calls) = try_cib(&current, with_configuration(old, new).unwrap_or_else(|| old.clone()));
+        let changed = with_configuration(old, new).unwrap_or_else(|| old.clone());
+        let baseline = try_cib(current, old.clone(), &Surroundings { rejected: [].into(), ..surroundings.clone() });
+        let Preview { mut outages, mut assumptions, disruptions, calls, .. } =
+            try_cib(current, changed.clone(), surroundings);
+
+        outages.retain(|own| {
+            let is_known = |name| baseline.outages.iter().any(|known| known.resources.contains(name));
+            !baseline.outages.contains(own) && (own.resources.is_empty() || !own.resources.iter().all(is_known))
+        });
+        let changed = Status::read(input_like(current, changed));
+        let ids = reconfigured(&status, &changed).into_iter().map(|(_, rsc)| &changed.resources.definition(rsc).id);
+        assumptions.splice(0..0, ids.map(|id| format!("the new parameters of {id} are not tested")));
+
         let (pending, mut disruptions): (Vec<_>, Vec<_>) =
-            all.into_iter().partition(|own| baseline.iter().any(|other| other.is_like(own)));
+            disruptions.into_iter().partition(|own| baseline.disruptions.iter().any(|other| other.is_like(own)));
+        if let [only] = &edits[..] {
+            disruptions.iter_mut().for_each(|own| own.causes.push(only.clone()));
+        }
         let mut done = 0;
         for is_alone in [false, true] {
             let open: Vec<usize> =
                 (0..disruptions.len()).filter(|index| disruptions[*index].causes.is_empty()).collect();
             for (index, edit) in edits.iter().enumerate().filter(|_| !open.is_empty() && edits.len() <= EDITS_MAX) {
                 let chosen = edits.iter().enumerate().filter(|(own, _)| (*own == index) == is_alone);
-                let (found, _) = try_cib(&current, edits::apply(old, new, chosen.map(|(_, edit)| edit)));
+                let found =
+                    try_cib(current, edits::apply(old, new, chosen.map(|(_, edit)| edit)), surroundings).disruptions;
                 for own in &open {
                     if found.iter().any(|other| other.is_like(&disruptions[*own])) == is_alone {
                         disruptions[*own].causes.push(edit.clone());
@@ -218,6 +290,7 @@ impl Preview {
                 progress(done, 2 * edits.len());
             }
         }
-        Preview { edits, disruptions, pending, calls }
+        let unanswered = surroundings.unanswered.iter().map(Unanswered::finding).collect();
+        Preview { outages, assumptions, unanswered, edits, disruptions, pending, calls }
     }
 }

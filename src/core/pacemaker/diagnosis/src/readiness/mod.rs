@@ -1,13 +1,13 @@
 //! Matches the reports of `verify` with today's configuration: what is broken or not tested on each node.
 //!
 //! A passed test only counts if it is recent, and was about the same agent with the same parameters.
-//! What is broken stays so until it is tested again or its parameters change.
+//! A defect stands until a later test no longer finds it. After a change of parameters it is only a warning.
 
 pub(crate) mod dates;
 pub(crate) mod report;
 pub(crate) mod subjects;
 
-use crate::{Finding, Severity, Surroundings};
+use crate::{Finding, Severity, Surroundings, abridge};
 use core_fencer::Coverage;
 use core_scheduler::enumerate;
 use core_secrets::may_hold_secret;
@@ -101,6 +101,8 @@ pub struct Readiness {
     nodes: BTreeMap<String, NodeReadiness>,
     /// For each node, the fencings that a device with a dynamic host list does not offer. That alone is no defect.
     foreign: Vec<(String, Subject)>,
+    /// For each node, what was broken, and has not been tested since its parameters or its role changed.
+    doubted: Vec<(String, Subject)>,
     /// The online nodes without a report, and those whose report is expired or lacks a test.
     untested: Vec<String>,
     outdated: Vec<String>,
@@ -110,7 +112,7 @@ pub struct Readiness {
 /// Returns what a report says about the test with a key. `has_secret` says that the key would not show a change.
 fn look_up(status: &Status, report: &NodeReport, key: &str, has_secret: bool) -> Evidence {
     let found = report.results.get(key);
-    let Tested { certainty, reason, is_fatal } = match found {
+    let Tested { certainty, reason, is_fatal, .. } = match found {
         None => Tested::untested("verify has not tested its current configuration and role"),
         Some(tested) if tested.certainty != Certainty::NoDefect => tested.clone(),
         Some(_) if report.is_expired(status.input.now.timestamp()) => {
@@ -128,26 +130,31 @@ fn look_up(status: &Status, report: &NodeReport, key: &str, has_secret: bool) ->
 struct Reports<'a> {
     status: &'a Status,
     by_node: BTreeMap<NodeIndex, &'a NodeReport>,
+    rejected: &'a BTreeMap<String, String>,
 }
 
 impl Reports<'_> {
     /// Returns the result of a test of a primitive or a fence device.
-    fn tested(&self, rsc: RscId, node: NodeIndex, key: &str) -> Evidence {
+    fn tested(&self, rsc: RscId, node: NodeIndex, key: impl FnOnce() -> String) -> Evidence {
         let status = self.status;
+        let without_report =
+            |certainty, reason| Evidence { certainty, reason, at: None, worked_at: None, is_fatal: false };
+        if let Some(reason) = self.rejected.get(&status.resources.definition(rsc).id) {
+            return without_report(Certainty::Broken, reason.clone());
+        }
         let Some(report) = self.by_node.get(&node) else {
-            let reason = not_run_on(&status[node].name);
-            return Evidence { certainty: Certainty::NotTested, reason, at: None, worked_at: None, is_fatal: false };
+            return without_report(Certainty::NotTested, not_run_on(&status[node].name));
         };
         let has_secret = status.parameters(rsc, Some(node)).iter().any(|(name, value)| may_hold_secret(name, value));
-        look_up(status, report, key, has_secret)
+        look_up(status, report, &key(), has_secret)
     }
 
     /// Returns what is known about a primitive in a role.
     fn of_role(&self, rsc: RscId, node: NodeIndex, role: Role) -> Evidence {
         let status = self.status;
         let key =
-            if role == Role::Promoted { promotion_key(status, rsc, node) } else { key_of(status, rsc, node, None) };
-        let mut evidence = self.tested(rsc, node, &key);
+            || if role == Role::Promoted { promotion_key(status, rsc, node) } else { key_of(status, rsc, node, None) };
+        let mut evidence = self.tested(rsc, node, key);
         let Some(report) = self.by_node.get(&node) else { return evidence };
 
         let last = LastRun::read(status, rsc, node);
@@ -195,13 +202,14 @@ impl Readiness {
     /// Matches the reports in `surroundings` with a cluster.
     #[must_use]
     pub fn read(status: &Status, surroundings: &Surroundings) -> Readiness {
-        Readiness::new(status, &surroundings.coverage(&status.input), &surroundings.reports)
+        Readiness::new(status, &surroundings.coverage(&status.input), surroundings)
     }
 
-    pub(crate) fn new(status: &Status, coverage: &Coverage, reports: &BTreeMap<String, NodeReport>) -> Readiness {
+    pub(crate) fn new(status: &Status, coverage: &Coverage, surroundings: &Surroundings) -> Readiness {
         // The attribute daemons ignore the case of names, and can remember a node that the CIB no longer has.
-        let by_node = reports.iter().filter_map(|(name, report)| Some((status.nodes.find(name)?, report))).collect();
-        let reports = Reports { status, by_node };
+        let known = surroundings.reports.iter().filter(|(_, report)| !report.is_empty());
+        let by_node = known.filter_map(|(name, report)| Some((status.nodes.find(name)?, report))).collect();
+        let reports = Reports { status, by_node, rejected: &surroundings.rejected };
 
         let (candidates, devices) = (candidates(status), devices(status));
         let mut readiness = Readiness::default();
@@ -223,9 +231,9 @@ impl Readiness {
                     let target = &status[index].name;
                     let whole = tests
                         .entry(Subject::Resource(query.id().to_owned()))
-                        .or_insert_with(|| reports.tested(rsc, node, &key_of(status, rsc, node, None)));
+                        .or_insert_with(|| reports.tested(rsc, node, || key_of(status, rsc, node, None)));
                     let subject = Subject::Fencing { device: query.id().to_owned(), target: target.clone() };
-                    let mut own = reports.tested(rsc, node, &key_of(status, rsc, node, Some(target)));
+                    let mut own = reports.tested(rsc, node, || key_of(status, rsc, node, Some(target)));
                     own.worked_at = reports.fenced_at(target, Some(query.id()));
                     if reports.is_behind_target(rsc, node, index) {
                         own.certainty = Certainty::Broken;
@@ -245,7 +253,14 @@ impl Readiness {
 
             tests.extend(reports.of_sbd(node).map(|own| (Subject::Sbd, own)));
 
-            // A new role or parameter also takes away a defect that was found before.
+            for (subject, _) in
+                tests.iter().filter(|(_, own)| own.at.is_none() && own.certainty == Certainty::NotTested)
+            {
+                if report.is_some_and(|report| report.failed.contains(&subject.to_string())) {
+                    readiness.doubted.push((name.clone(), subject.clone()));
+                }
+            }
+
             let is_expired = report.is_some_and(|own| own.is_expired(status.input.now.timestamp()));
             if status[node].online && report.is_none() {
                 readiness.untested.push(name.clone());
@@ -298,11 +313,11 @@ impl Readiness {
     /// Names the online nodes whose results are missing or no longer count, as clauses.
     pub(crate) fn gaps(&self) -> Vec<String> {
         let gaps = [(&self.untested, ""), (&self.outdated, " for a day, or since a change")].into_iter();
-        gaps.filter(|(nodes, _)| !nodes.is_empty()).map(|(nodes, time)| not_run_on(&enumerate(nodes)) + time).collect()
+        gaps.filter(|(nodes, _)| !nodes.is_empty()).map(|(nodes, time)| not_run_on(&abridge(nodes)) + time).collect()
     }
 
     /// Returns the broken tests, each with its node and its reason.
-    fn defects(&self) -> impl Iterator<Item = (&str, &Subject, &str)> {
+    pub(crate) fn defects(&self) -> impl Iterator<Item = (&str, &Subject, &str)> {
         self.nodes.iter().flat_map(|(name, node)| {
             let broken = node.tests.iter().filter(|(_, evidence)| evidence.certainty == Certainty::Broken);
             broken.map(move |(subject, evidence)| (name.as_str(), subject, evidence.reason.as_str()))
@@ -347,7 +362,9 @@ impl Readiness {
 
     fn find_defects(&self) -> Vec<Finding> {
         let mut grouped: BTreeMap<(&Subject, &str), Vec<&str>> = BTreeMap::new();
-        for (node, subject, reason) in self.defects() {
+        let doubt = "it was broken before its parameters or its role changed, and has not been tested since";
+        let doubted = self.doubted.iter().map(|(node, subject)| (node.as_str(), subject, doubt));
+        for (node, subject, reason) in self.defects().chain(doubted) {
             let is_repeated = matches!(subject, Subject::Fencing { device, .. }
                 if self.of(device, node).is_some_and(|whole| whole.certainty == Certainty::Broken));
             if !is_repeated {
@@ -373,18 +390,18 @@ impl Readiness {
     }
 }
 
-/// Finds the warnings in recent reports, and the facts that differ between them.
+/// Finds the warnings in reports, and the facts that differ between recent ones.
 fn compare_hosts(status: &Status, reports: &BTreeMap<NodeIndex, &NodeReport>) -> Vec<Finding> {
     let mut findings = Vec::new();
     let mut facts: BTreeMap<&str, BTreeMap<&str, Vec<&str>>> = BTreeMap::new();
-    for (node, report) in reports.iter().filter(|(_, report)| !report.is_expired(status.input.now.timestamp())) {
+    for (node, report) in reports {
         let node = &status[*node].name;
         for warning in &report.warnings {
             let text = format!("On {node}, {}", warning.text);
             findings
                 .push(Finding::new(Severity::Warning, "host-setting", &warning.subject, text).advise(&warning.advice));
         }
-        for (name, value) in &report.facts {
+        for (name, value) in report.facts.iter().filter(|_| !report.is_expired(status.input.now.timestamp())) {
             facts.entry(name).or_default().entry(value).or_default().push(node);
         }
     }

@@ -14,7 +14,7 @@ const REASON_MAX: usize = 500;
 const GROUP_OVERHEAD: usize = 80;
 /// Maximum number of warnings, and of facts.
 const ENTRIES_MAX: usize = 100;
-/// Maximum number of dates, of addresses and of first hops.
+/// Maximum number of dates, of addresses, of first hops and of broken subjects.
 const DATES_MAX: usize = 1000;
 /// Age in seconds after which a passed test no longer counts.
 const AGE_MAX: u64 = 24 * 3600;
@@ -33,17 +33,25 @@ pub(crate) struct Tested {
     pub(crate) reason: String,
     /// Whether the same result of a start would stop the resource on all nodes.
     pub(crate) is_fatal: bool,
+    /// Whether the test could not run this time, so that an earlier defect stands.
+    #[serde(skip)]
+    pub(crate) is_skipped: bool,
 }
 
 impl Tested {
-    pub(crate) const PASSED: Tested = Tested { certainty: Certainty::NoDefect, reason: String::new(), is_fatal: false };
+    pub(crate) const PASSED: Tested =
+        Tested { certainty: Certainty::NoDefect, reason: String::new(), is_fatal: false, is_skipped: false };
 
     pub(crate) fn untested(reason: impl Into<String>) -> Tested {
         Tested {
             certainty: Certainty::NotTested,
             reason: reason.into().chars().take(REASON_MAX).collect(),
-            is_fatal: false,
+            ..Tested::PASSED
         }
+    }
+
+    pub(crate) fn skipped(reason: impl Into<String>) -> Tested {
+        Tested { is_skipped: true, ..Tested::untested(reason) }
     }
 
     pub(crate) fn broken(reason: impl Into<String>) -> Tested {
@@ -78,6 +86,9 @@ pub struct NodeReport {
     /// The checksum of the first address on the way to each fence device, by the key of its test.
     #[serde(default)]
     pub(crate) first_hops: BTreeMap<String, String>,
+    /// The subjects that are broken. Unlike the keys of their tests, they outlast a change of parameters or of the role.
+    #[serde(default)]
+    pub(crate) failed: Vec<String>,
     /// The results by the keys of their tests.
     #[serde(skip)]
     pub(crate) results: BTreeMap<String, Tested>,
@@ -98,6 +109,18 @@ impl NodeReport {
     #[must_use]
     pub fn is_expired(&self, now: i64) -> bool {
         self.at.abs_diff(now) > AGE_MAX
+    }
+
+    /// Returns whether nothing is left of it but its time.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.epoch.is_empty() && self.results.is_empty() && self.warnings.is_empty()
+    }
+
+    /// Returns what still holds after its node has left: the defects and the warnings.
+    pub(crate) fn without_passed(&self) -> NodeReport {
+        let NodeReport { at, warnings, failed, mut results, .. } = self.clone();
+        results.retain(|_, tested| tested.certainty == Certainty::Broken);
+        NodeReport { at, warnings, failed, results, ..NodeReport::default() }
     }
 
     /// Returns the value of the attribute. If it gets too long, passed tests are left out first.
@@ -121,6 +144,7 @@ impl NodeReport {
 
         let mut report = self.clone();
         report.warnings.truncate(ENTRIES_MAX);
+        report.failed.truncate(DATES_MAX);
         report.facts = report.facts.into_iter().take(ENTRIES_MAX).collect();
         report.dates = report.dates.into_iter().take(DATES_MAX).collect();
         report.first_hops = report.first_hops.into_iter().take(DATES_MAX).collect();
@@ -144,7 +168,7 @@ impl NodeReport {
         if has_long_reason || size > RESULTS_MAX || report.warnings.len().max(report.facts.len()) > ENTRIES_MAX {
             return None;
         }
-        let lengths = [report.dates.len(), report.addresses.len(), report.first_hops.len()];
+        let lengths = [report.dates.len(), report.addresses.len(), report.first_hops.len(), report.failed.len()];
         if lengths.iter().any(|length| *length > DATES_MAX) {
             return None;
         }

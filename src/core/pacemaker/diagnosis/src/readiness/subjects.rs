@@ -76,6 +76,15 @@ pub(crate) fn configured(status: &Status) -> Vec<RscId> {
     found
 }
 
+/// Returns the primitives whose parameters differ between two configurations, each in the old one and in the new one.
+pub(crate) fn reconfigured(old: &Status, new: &Status) -> Vec<(RscId, RscId)> {
+    let pair = |rsc: RscId| {
+        let before = old.resources.find(&new[rsc].id)?;
+        (old.parameters(before, None) != new.parameters(rsc, None)).then_some((before, rsc))
+    };
+    configured(new).into_iter().filter_map(pair).collect()
+}
+
 /// Returns the fence devices by their ids.
 pub(crate) fn devices(status: &Status) -> BTreeMap<&str, RscId> {
     let found = configured(status).into_iter().filter(|rsc| status.resources.definition(*rsc).is_of_class("stonith"));
@@ -140,16 +149,17 @@ pub(crate) fn candidates(status: &Status) -> Vec<(RscId, Vec<NodeIndex>)> {
         !banned.contains(&(top, node)) && (is_open || invited.contains(&(top, node)))
     };
 
-    let colocations = Graph::of_needs(read_ties(status, false));
+    let colocations = Graph::of_dependents(read_ties(status, false));
+    let excluded_from = |node: NodeIndex| {
+        let banned = status.resources.outermost().iter().copied().filter(|top| !may_run(*top, node));
+        (node, colocations.reach_from(banned.collect()))
+    };
+    let hosts: Vec<_> = status.nodes.ids().filter(|node| !status.is_bundle_node(*node)).map(excluded_from).collect();
     let with_nodes = |rsc: RscId| {
-        let partners = colocations.reach(outermost(status, rsc));
+        let top = outermost(status, rsc);
         let needs_cluster_node = status[rsc].is_connection || status.resources.meta_text(rsc, "remote-node").is_some();
-        let is_possible = |node: &NodeIndex| {
-            let is_wrong_kind =
-                status.is_bundle_node(*node) || (needs_cluster_node && status.is_guest_or_remote(*node));
-            !is_wrong_kind && partners.iter().all(|top| may_run(*top, *node))
-        };
-        (rsc, status.nodes.ids().filter(is_possible).collect())
+        let allowed = hosts.iter().filter(|(_, excluded)| !excluded.contains(&top)).map(|(node, _)| *node);
+        (rsc, allowed.filter(|node| !(needs_cluster_node && status.is_guest_or_remote(*node))).collect())
     };
     let is_on_host =
         |rsc: &RscId| !status.resources.definition(*rsc).is_of_class("stonith") && !status.resources.is_content(*rsc);

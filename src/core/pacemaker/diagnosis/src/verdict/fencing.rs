@@ -15,21 +15,17 @@ use std::collections::BTreeMap;
 /// Time from which an agent's run is too far from the end of a fencing to be part of it.
 const RUN_DISTANCE_MAX: u64 = 60_000;
 
-fn is_unfencing(entry: &HistoryEntry) -> bool {
-    entry.is_unfencing()
-}
-
 fn is_planned(plan: &Plan, node: NodeIndex, is_unfencing: bool) -> bool {
     plan.fencings(node).iter().any(|own| own.is_required && own.is_unfencing == is_unfencing)
 }
 
-/// Returns what to do about a node that must be fenced although the history has no attempt, as after a cleanup. Empty for others.
+/// Returns what to do about an unclean node. The history may have no attempt to fence it, as after a cleanup.
 pub(super) fn advice_for_node(plan: &Plan, node: NodeIndex, history: &[HistoryEntry]) -> String {
     let status = plan.status();
     let name = &status[node].name;
-    let last = history.iter().find(|entry| entry.target.eq_ignore_ascii_case(name) && !is_unfencing(entry));
+    let last = history.iter().find(|entry| entry.target.eq_ignore_ascii_case(name) && !entry.is_unfencing());
     if last.is_some_and(|entry| entry.state != State::Done) || status.is_guest(node) || !is_planned(plan, node, false) {
-        return String::new();
+        return format!("Nothing is recovered before {name} is fenced: see the findings about fencing and quorum");
     }
     format!(
         "If the cluster has given up fencing it, repair the device. Then, to {}, run: {}",
@@ -42,7 +38,7 @@ pub(super) fn advice_for_node(plan: &Plan, node: NodeIndex, history: &[HistoryEn
 pub(super) fn find(plan: &Plan, history: &[HistoryEntry], runs: &[Observation]) -> Vec<Finding> {
     let judge = |(index, entry): (usize, &HistoryEntry)| {
         let is_alike =
-            |other: &&HistoryEntry| other.target == entry.target && is_unfencing(other) == is_unfencing(entry);
+            |other: &&HistoryEntry| other.target == entry.target && other.is_unfencing() == entry.is_unfencing();
         let is_repeated = |state| history[..index].iter().filter(is_alike).any(|other| other.state == state);
         Some(match entry.state {
             State::Done | State::Duplicate => return None,
@@ -51,7 +47,9 @@ pub(super) fn find(plan: &Plan, history: &[HistoryEntry], runs: &[Observation]) 
                 about(entry, Severity::Ok, "failed, but a later attempt succeeded")
             }
             State::Failed => of_failure(plan, entry, runs),
-            State::Query | State::Running => about(entry, Severity::Warning, "is under way"),
+            State::Query | State::Running => {
+                about(entry, Severity::Warning, "is under way").advise("Wait for its result")
+            }
         })
     };
     history.iter().enumerate().filter_map(judge).collect()
@@ -83,10 +81,10 @@ fn of_failure(plan: &Plan, entry: &HistoryEntry, runs: &[Observation]) -> Findin
 
     finding.advise(match node {
         // The scheduler only trusts an unfencing that it has ordered, so it must be made to plan again.
-        Some(node) if is_unfencing(entry) && is_planned(plan, node, true) => {
+        Some(node) if entry.is_unfencing() && is_planned(plan, node, true) => {
             format!("Repair the fence device, then run: crm_resource --refresh --node {}", shell_word(target))
         }
-        _ if is_unfencing(entry) => advice::for_past_fencing(target),
+        _ if entry.is_unfencing() => advice::for_past_fencing(target),
         Some(_) if !is_unclean => {
             format!("{}. {}", advice::for_failed_fencing(status, target), advice::for_past_fencing(target))
         }
@@ -98,7 +96,7 @@ fn of_failure(plan: &Plan, entry: &HistoryEntry, runs: &[Observation]) -> Findin
 fn agent_errors<'a>(entry: &HistoryEntry, runs: &'a [Observation]) -> BTreeMap<&'a str, &'a str> {
     let end: Millis = entry.ended.0.saturating_mul(1000);
     let mut errors = BTreeMap::new();
-    for run in runs.iter().filter(|run| !is_unfencing(entry) && run.at.abs_diff(end) < RUN_DISTANCE_MAX) {
+    for run in runs.iter().filter(|run| !entry.is_unfencing() && run.at.abs_diff(end) < RUN_DISTANCE_MAX) {
         if let Sign::FenceAgent { target, device, error } = &run.sign
             && entry.target.eq_ignore_ascii_case(target)
         {

@@ -3,30 +3,16 @@
 
 mod fencing;
 
-use crate::{Finding, Risks, Severity, abridge, advice, journal::Observation, plan, shell_word};
+use crate::{
+    Corosync, Finding, Risks, Severity, Surroundings, Survey, Unanswered, abridge, advice, journal::Observation, plan,
+    readiness::repair_advice, shell_word,
+};
 use core_agents::ocf;
 use core_cib_model::values::format_score;
 use core_messages::fencer::HistoryEntry;
 use core_scheduler::{Ground, Happening, Plan, Tense, enumerate, with_ticket_losses};
 use core_status::{NodeIndex, Role, RscFlags, RscId, Status};
-use std::collections::{HashMap, HashSet};
-
-/// What is known about a cluster beside its CIB.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Reach<'a> {
-    /// The fencer's history, newest first.
-    pub fencing: &'a [HistoryEntry],
-    /// The known runs of fence agents, oldest first.
-    pub agent_runs: &'a [Observation],
-    /// The numbers and addresses of corosync's links on which a member does not answer.
-    pub faulty_links: &'a [(usize, &'a str)],
-    /// The number of Corosync's members. 0 if it does not answer.
-    pub members: usize,
-    /// The faults of the network that corosync works round.
-    pub network_faults: &'a [NetworkFault],
-    /// Whether a quorum device is configured, but gives no vote.
-    pub is_quorum_device_silent: bool,
-}
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 /// A fault of the network that Systole's corosync works round, and publishes in its map.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,6 +21,8 @@ pub struct NetworkFault {
     pub kind: String,
     /// The id of the other node.
     pub node: String,
+    /// The name of that node.
+    pub peer: String,
     /// The link's number. Empty unless the fault is one of a link.
     pub link: String,
     /// What is wrong.
@@ -47,18 +35,22 @@ impl NetworkFault {
     /// The beginning of the faults' keys.
     pub const PREFIX: &str = "runtime.faults.";
 
-    /// Reads a key `runtime.faults.KIND.NODE[.LINK]`, whose value is two sentences. Returns `None` for other keys.
+    /// Reads a key `runtime.faults.KIND.NODE[.LINK]`, whose value is two sentences, and replaces the ids of nodes with their
+    /// `names`. Returns `None` for other keys.
     #[must_use]
-    pub fn read(key: &str, value: &str) -> Option<NetworkFault> {
+    pub fn read(key: &str, value: &str, names: &BTreeMap<u32, String>) -> Option<NetworkFault> {
+        // The highest ids come first, because `node 1` is the beginning of `node 12`.
+        let value = names.iter().rev().fold(value.to_owned(), |text, (id, name)| {
+            text.replace(&format!("node {id}"), name).replace(&format!("Node {id}"), name)
+        });
+        let (text, advice) = value.split_once(". ").unwrap_or((&value, ""));
+
         let mut parts = key.strip_prefix(NetworkFault::PREFIX)?.split('.').map(str::to_owned);
-        let (text, advice) = value.split_once(". ").unwrap_or((value, ""));
-        Some(NetworkFault {
-            kind: parts.next()?,
-            node: parts.next()?,
-            link: parts.next().unwrap_or_default(),
-            text: text.to_owned(),
-            advice: advice.to_owned(),
-        })
+        let kind = parts.next()?;
+        let node = parts.next()?;
+        let peer = node.parse().ok().and_then(|id| names.get(&id)).unwrap_or(&node).clone();
+        let link = parts.next().unwrap_or_default();
+        Some(NetworkFault { kind, node, peer, link, text: text.to_owned(), advice: advice.to_owned() })
     }
 }
 
@@ -74,27 +66,37 @@ pub struct Verdict {
 }
 
 impl Verdict {
-    /// Returns the verdict on a cluster whose state is not available.
+    /// Returns the verdict on a cluster whose CIB is not available. The defects in a survey remain known.
     #[must_use]
-    pub fn unknown(reason: &str) -> Verdict {
-        Verdict { findings: vec![Finding::new(Severity::Unknown, "no-state", "", reason)], ..Verdict::default() }
+    pub fn unknown(reason: &Unanswered, survey: Option<&Survey>) -> Verdict {
+        let mut findings = vec![reason.finding()];
+        for (node, report) in survey.into_iter().flat_map(|survey| &survey.surroundings().reports) {
+            findings.extend(report.failed.iter().map(|subject| {
+                let text = format!("{node} was not ready for {subject}");
+                Finding::new(Severity::Warning, "not-ready", subject, text).advise(repair_advice(subject, node))
+            }));
+        }
+        Verdict { findings, ..Verdict::default() }
     }
 
-    /// Judges the present state of a cluster. Users only see it after [`Verdict::with_risks`].
+    /// Judges the present state of a cluster. `agent_runs` are the known runs of fence agents, the oldest first. Users only see
+    /// the verdict after [`Verdict::with_risks`].
     #[must_use]
-    pub fn of(status: &Status, reach: Reach<'_>) -> Verdict {
+    pub fn of(status: &Status, survey: &Survey, agent_runs: &[Observation]) -> Verdict {
+        Verdict::within(status, survey.surroundings(), agent_runs)
+    }
+
+    /// Does the same as [`Verdict::of`] for a cluster that need not run.
+    pub(crate) fn within(status: &Status, surroundings: &Surroundings, agent_runs: &[Observation]) -> Verdict {
+        let Surroundings { corosync, fencing, unanswered, .. } = surroundings;
         let (plan, _) = plan(status.clone());
         let status = &*with_ticket_losses(status);
+
         let mut findings = of_cluster(status);
-        findings.extend(status.nodes.ids().filter_map(|node| {
-            Some(of_node(status, node)?.advise(fencing::advice_for_node(&plan, node, reach.fencing)))
-        }));
-        findings.extend(fencing::find(&plan, reach.fencing, reach.agent_runs));
-        findings.extend(merge(status.resources.outermost().iter().flat_map(|top| of_resource(status, &plan, *top))));
-        findings.extend(reach.is_quorum_device_silent.then(|| {
-            Finding::new(Severity::Warning, "quorum-device", "", "The quorum device does not vote")
-                .advise(advice::QUORUM_DEVICE)
-        }));
+        findings.extend(unanswered.iter().map(Unanswered::finding));
+        findings.extend(status.nodes.ids().filter_map(|node| of_node(status, node, &plan, fencing)));
+        findings.extend(fencing::find(&plan, fencing, agent_runs));
+        findings.extend(of_resources(&plan, status, status.resources.outermost()));
         let failures = of_failures(status, &findings);
         findings.extend(failures);
         findings.extend(of_bans(&plan));
@@ -103,17 +105,7 @@ impl Verdict {
             let standby = if ticket.is_standby { ", and in standby" } else { "" };
             Finding::new(Severity::Ok, "ticket", name, format!("The ticket {name} is {state}{standby}"))
         }));
-        findings.extend(reach.faulty_links.iter().map(|(number, address)| {
-            Finding::new(
-                Severity::Warning,
-                "link",
-                &number.to_string(),
-                format!("Corosync's link {number} ({address}) is down"),
-            )
-        }));
-        findings.extend(reach.network_faults.iter().map(|fault| {
-            Finding::new(Severity::Warning, "network", &fault.node, fault.text.as_str()).advise(fault.advice.as_str())
-        }));
+        findings.extend(corosync.iter().flat_map(of_corosync));
         // the instances of a clone have the same findings
         let mut seen = HashSet::new();
         findings.retain(|finding| seen.insert(finding.text.clone()));
@@ -122,7 +114,7 @@ impl Verdict {
         let planned = plan.summary().iter().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
 
         // Between two members, this node's links are all that there are.
-        let gap = match reach.members {
+        let gap = match corosync.as_ref().map_or(0, |corosync| corosync.votes.members.len()) {
             0 => Some("Corosync's links are not covered"),
             1 | 2 => None,
             _ => Some("only this node's links are covered"),
@@ -130,19 +122,19 @@ impl Verdict {
         Verdict { findings, planned, gaps: gap.into_iter().map(str::to_owned).collect() }
     }
 
-    /// Adds the result of a check. Until there is one, the verdict cannot be that all is well.
+    /// Adds the result of a check. Until that covers the loss of each node, the verdict cannot be that all is well.
     #[must_use]
-    pub fn with_risks(mut self, risks: Option<&Risks>) -> Verdict {
-        let Some(Risks { findings, gaps }) = risks else {
-            if self.severity() == Severity::Ok {
-                self.add([Finding::new(Severity::Unknown, "unchecked", "", "Failover has not been checked yet")]);
-            }
-            return self;
-        };
+    pub fn with_risks(mut self, risks: &Risks) -> Verdict {
+        let Risks { findings, gaps, is_complete } = risks;
+        if !is_complete && self.severity() < Severity::Critical {
+            let text = "Failover has not been checked: the service cluster-status has no recent check";
+            let advice = "Wait for its check, or enable that service";
+            self.add([Finding::new(Severity::Unknown, "unchecked", "", text).advise(advice)]);
+        }
 
         let is_known = |risk: &&Finding| {
             let has_same_remedy = |own: &Finding| !risk.advice.is_empty() && own.advice.starts_with(&risk.advice);
-            self.findings.iter().any(|own| own.kind == risk.kind || has_same_remedy(own))
+            self.findings.iter().any(|own| (own.kind == risk.kind && own.kind != "not-ready") || has_same_remedy(own))
         };
         // The services still run, and that must stay distinguishable from an outage.
         let soften = |risk: &Finding| Finding { severity: Severity::Warning, ..risk.clone() };
@@ -228,47 +220,61 @@ fn merge(symptoms: impl Iterator<Item = Symptom>) -> impl Iterator<Item = Findin
 }
 
 fn of_cluster(status: &Status) -> Vec<Finding> {
+    use Severity::{Critical, Warning};
     let options = &status.options;
-    let lacks_device = options.fencing_enabled && !options.has_fence_device;
-    [
-        (!options.has_quorum, Severity::Critical, "no-quorum", "This partition has no quorum"),
-        (status.dc.is_none(), Severity::Warning, "no-dc", "The cluster has no DC"),
-        (!options.fencing_enabled, Severity::Warning, "no-fencing", "Fencing is disabled: data can be damaged"),
-        (
-            lacks_device,
-            Severity::Critical,
-            "no-fencing",
-            "Fencing is enabled without a device: the cluster starts nothing",
-        ),
-        (
-            options.maintenance_mode,
-            Severity::Warning,
-            "maintenance",
-            "The cluster is in maintenance mode and changes nothing",
-        ),
-        (options.stop_all, Severity::Warning, "stop-all", "The option stop-all-resources keeps all resources stopped"),
-    ]
-    .into_iter()
-    .filter(|(holds, ..)| *holds)
-    .map(|(_, severity, kind, text)| {
-        Finding::new(severity, kind, "", text).advise(if kind == "maintenance" { advice::MAINTENANCE } else { "" })
-    })
-    .collect()
+    let mut findings = Vec::new();
+    let mut add = |holds: bool, severity, kind, text: &str, advice: &str| {
+        findings.extend(holds.then(|| Finding::new(severity, kind, "", text).advise(advice)));
+    };
+
+    add(!options.has_quorum, Critical, "no-quorum", "This partition has no quorum", &advice::for_quorum(status));
+    add(status.dc.is_none(), Warning, "no-dc", "The cluster has no DC", "Wait for the election");
+    let text = "Fencing is disabled: data can be damaged";
+    add(!options.fencing_enabled, Warning, "no-fencing", text, "Configure a fence device or sbd, and enable fencing");
+    let text = "Fencing is enabled without a device: the cluster starts nothing";
+    add(options.fencing_enabled && !options.has_fence_device, Critical, "no-fencing", text, "Configure a fence device");
+    let text = "The cluster is in maintenance mode and changes nothing";
+    add(options.maintenance_mode, Warning, "maintenance", text, advice::MAINTENANCE);
+    let text = "The option stop-all-resources keeps all resources stopped";
+    add(options.stop_all, Warning, "stop-all", text, "Remove the option when the resources may run");
+    findings
+}
+
+fn of_corosync(corosync: &Corosync) -> Vec<Finding> {
+    let warn = |kind, subject: &str, text: String| Finding::new(Severity::Warning, kind, subject, text);
+    let mut findings = Vec::new();
+    if corosync.votes.is_device_silent {
+        let text = "The quorum device does not vote".to_owned();
+        findings.push(warn("quorum-device", "", text).advise(advice::QUORUM_DEVICE));
+    }
+    for (number, peers) in &corosync.down_links {
+        let peers = enumerate(peers);
+        let advice = format!("Check {peers}, and the network in between");
+        let text = format!("Corosync gets no answer from {peers} on link {number}");
+        findings.push(warn("link", &number.to_string(), text).advise(advice));
+    }
+    findings.extend(corosync.faults.iter().map(|own| warn("network", &own.node, own.text.clone()).advise(&own.advice)));
+    findings
 }
 
 /// Judges a node. The state of a bundle's node is that of its container, unless it is unclean.
-fn of_node(status: &Status, id: NodeIndex) -> Option<Finding> {
-    let node = &status[id];
+fn of_node(status: &Status, id: NodeIndex, plan: &Plan, history: &[HistoryEntry]) -> Option<Finding> {
+    let (node, name) = (&status[id], &status[id].name);
     let is_red =
         |(name, value): (&String, &String)| name.starts_with("#health") && ["red", "yellow"].contains(&value.as_str());
-    let state = match node.state() {
-        _ if status.is_bundle_node(id) && !node.is_unclean() => return None,
-        "online" if node.is_leaving() => "shutting down",
-        "online" if node.attributes.iter().any(is_red) => "not healthy",
+    let (state, advice) = match node.state() {
+        state if node.is_unclean() => (state, fencing::advice_for_node(plan, id, history)),
+        _ if status.is_bundle_node(id) => return None,
+        "online" if node.is_leaving() => ("shutting down", format!("Start {name} again when your work is done")),
+        "online" if node.attributes.iter().any(is_red) => {
+            ("not healthy", format!("Repair what the #health attributes of {name} report"))
+        }
         "online" => return None,
-        state => state,
+        state if node.pending => (state, format!("Wait until {name} has joined")),
+        state if node.online => (state, format!("Put {name} back into service when your work is done")),
+        state => (state, format!("Start {name}")),
     };
-    let finding = Finding::new(Severity::Warning, "node", &node.name, format!("{} is {state}", node.name));
+    let finding = Finding::new(Severity::Warning, "node", name, format!("{name} is {state}")).advise(advice);
     if !node.is_unclean() {
         return Some(finding);
     }
@@ -280,6 +286,11 @@ fn of_node(status: &Status, id: NodeIndex) -> Option<Finding> {
         text += &format!(", which leaves {} in an unknown state", abridge(&resources));
     }
     Some(Finding { severity: Severity::Critical, text, resources, ..finding })
+}
+
+/// Judges some outermost resources. `plan` is that for `status`.
+pub(crate) fn of_resources(plan: &Plan, status: &Status, tops: &[RscId]) -> Vec<Finding> {
+    merge(tops.iter().flat_map(|top| of_resource(status, plan, *top))).collect()
 }
 
 /// Judges an outermost resource and everything inside it.
@@ -327,26 +338,30 @@ fn of_state(status: &Status, rsc: RscId) -> Option<Symptom> {
     let place = if nodes.is_empty() { String::new() } else { format!(" on {}", enumerate(&nodes)) };
     let is_unmanaged = !resource.is(RscFlags::MANAGED) && !status.options.maintenance_mode;
     let cause = if resource.is(RscFlags::FAILED) { " after a failure" } else { "" };
-    [
-        (resource.is(RscFlags::BLOCKED), Severity::Critical, "blocked", format!("is blocked{cause}{place}")),
-        (resource.is(RscFlags::FAILED), Severity::Critical, "failed", format!("is failed{place}")),
-        (status.is_multiply_active(rsc), Severity::Critical, "multiply-active", format!("is active{place}")),
-        (resource.is(RscFlags::ORPHAN), Severity::Warning, "orphan", format!("is not configured, but active{place}")),
-        (is_unmanaged, Severity::Warning, "unmanaged", "is not managed".to_owned()),
-        (
-            resource.is(RscFlags::FAILURE_IGNORED),
-            Severity::Warning,
-            "failure-ignored",
-            "has a failure that is ignored".to_owned(),
-        ),
-        (status.resources.is_disabled(rsc), Severity::Ok, "disabled", "is disabled (target-role)".to_owned()),
-    ]
-    .into_iter()
-    .find(|(holds, ..)| *holds)
-    .map(|(_, severity, kind, text)| {
-        let finding = Finding::new(severity, kind, name, format!("{name} {text}"));
-        Symptom { cause: finding.text.clone(), finding, is_secondary: false }
-    })
+    let repair =
+        || advice::for_failure(name, &if nodes.is_empty() { "its node".to_owned() } else { enumerate(&nodes) });
+
+    let (severity, kind, text, advice) = if resource.is(RscFlags::BLOCKED) {
+        (Severity::Critical, "blocked", format!("is blocked{cause}{place}"), repair())
+    } else if resource.is(RscFlags::FAILED) {
+        (Severity::Critical, "failed", format!("is failed{place}"), "Wait for its recovery".to_owned())
+    } else if status.is_multiply_active(rsc) {
+        let advice = "Stop all copies but one, and check its data".to_owned();
+        (Severity::Critical, "multiply-active", format!("is active{place}"), advice)
+    } else if resource.is(RscFlags::ORPHAN) {
+        let advice = "Stop it, or configure it again".to_owned();
+        (Severity::Warning, "orphan", format!("is not configured, but active{place}"), advice)
+    } else if is_unmanaged {
+        (Severity::Warning, "unmanaged", "is not managed".to_owned(), advice::MAINTENANCE.to_owned())
+    } else if resource.is(RscFlags::FAILURE_IGNORED) {
+        (Severity::Warning, "failure-ignored", "has a failure that is ignored".to_owned(), repair())
+    } else if status.resources.is_disabled(rsc) {
+        (Severity::Ok, "disabled", "is disabled (target-role)".to_owned(), String::new())
+    } else {
+        return None;
+    };
+    let finding = Finding::new(severity, kind, name, format!("{name} {text}")).advise(advice);
+    Some(Symptom { cause: finding.text.clone(), finding, is_secondary: false })
 }
 
 /// Judges a primitive that does not run, and is not disabled.
@@ -355,7 +370,8 @@ fn of_stopped(plan: &Plan, rsc: RscId) -> Symptom {
     let (first, name) = (story.beginning(), &story.end().resource);
     if let Happening::Starts(node) = &story.end().happening {
         let finding =
-            Finding::new(Severity::Warning, "down", name, format!("{name} does not run yet, and starts on {node}"));
+            Finding::new(Severity::Warning, "down", name, format!("{name} does not run yet, and starts on {node}"))
+                .advise("Wait for its start");
         return Symptom { finding, cause: node.clone(), is_secondary: false };
     }
     let has = |is_meant: fn(&Ground) -> bool| first.motives.iter().any(|motive| is_meant(&motive.ground));

@@ -72,7 +72,7 @@ impl Device<'_> {
         let Site { status, host, .. } = self.site;
         // Some devices allow only one session, and real fencing needs it.
         if host.is_fencing() {
-            return Err(Tested::untested("it was not queried, because the fencer was busy"));
+            return Err(Tested::skipped("it was not queried, because the fencer was busy"));
         }
 
         let input = agent.input(|name| host.secret(&agent.device, name)).map_err(|_| Tested::broken(NO_SECRET))?;
@@ -164,7 +164,7 @@ impl Device<'_> {
             IS_OFF if node.online && !node.is_unclean() => {
                 Err(Tested::broken(format!("the device reports that {name} is off, so it would switch something else")))
             }
-            IS_OFF => Err(Tested::untested(format!("{name} was off"))),
+            IS_OFF => Err(Tested::skipped(format!("{name} was off"))),
             _ => Err(self.failure(&format!("the device cannot report the status of {name}"), &reply)),
         }
     }

@@ -99,12 +99,18 @@ pub(super) fn test(site: Site<'_>, rsc: RscId, absent: &Absent<'_>) -> Result<()
     let inspect = |path: &str| if is_below(path, &shared) { None } else { site.host.inspect(path) };
     let is_local = |state: &FileState| !is_below(&state.real_path, &shared);
 
-    for (path, label) in find_written(site, &parameters, &shared) {
+    // The sandbox hides the node's network file systems, so that only this test notices one that hangs.
+    let hanging = |label: &str| Tested::broken(format!("{label} is on a file system that does not answer"));
+    let unread: Vec<&str> = shared.iter().copied().chain(site.mounts.hidden.iter().map(String::as_str)).collect();
+    for (path, label) in find_written(site, &parameters, &unread) {
         // A file needs its directory, too. So does a path that the service has yet to create.
         let own = inspect(&path);
-        let is_complete = own.as_ref().is_some_and(|own| own.entries.is_some() || !is_local(own));
+        let is_complete = own.as_ref().is_some_and(|own| own.entries.is_some() || own.is_hanging || !is_local(own));
         let parent = Path::new(&path).parent().and_then(Path::to_str).filter(|_| !is_complete);
         for state in own.into_iter().chain(parent.and_then(inspect)).filter(is_local) {
+            if state.is_hanging {
+                return Err(hanging(&label));
+            }
             if state.is_read_only {
                 return Err(Tested::broken(format!("{label} is read-only")));
             }
@@ -115,13 +121,13 @@ pub(super) fn test(site: Site<'_>, rsc: RscId, absent: &Absent<'_>) -> Result<()
     }
 
     for (name, value) in &parameters {
-        for program in paths_in(value).filter_map(inspect).filter(|own| own.is_program && is_local(own)) {
+        for file in paths_in(value).filter_map(inspect).filter(is_local) {
+            if file.is_hanging {
+                return Err(hanging(&format!("its {name}")));
+            }
             // The agent may set a search path, so this is no certain defect.
-            if site
-                .host
-                .run(&site.confine("ldd", &[&program.real_path]))
-                .is_ok_and(|own| own.stdout.contains("not found"))
-            {
+            let libraries = || site.host.run(&site.confine("ldd", &[&file.real_path]));
+            if file.is_program && libraries().is_ok_and(|own| own.stdout.contains("not found")) {
                 return Err(Tested::untested(format!("its {name} needs a library that was not found")));
             }
         }

@@ -21,12 +21,15 @@ pub use memory::Memory;
 pub use node::PACEMAKER_SETTINGS;
 
 use crate::{
-    NodeReport, Surroundings,
-    readiness::{report::Warning, subjects::epoch_of},
+    Certainty, NodeReport, Readiness, Surroundings,
+    readiness::{
+        report::Warning,
+        subjects::{candidates, epoch_of, reconfigured},
+    },
 };
 use core_status::{NodeIndex, Status};
 use mounts::Mounts;
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 /// Timeout for a tool that prints a state, and for metadata.
 const TOOL_TIMEOUT: Duration = Duration::from_secs(20);
@@ -87,6 +90,8 @@ pub enum NoReply {
 pub struct FileState {
     /// Its path without links.
     pub real_path: String,
+    /// Whether its file system has not answered in time. Nothing else is known then.
+    pub is_hanging: bool,
     /// Whether it is an executable file.
     pub is_program: bool,
     /// Whether its owner cannot write to it.
@@ -108,7 +113,7 @@ pub trait Host {
     fn run(&self, query: &Query) -> Result<Reply, NoReply>;
     /// Returns the content of a file. `None` if it cannot be read.
     fn read(&self, path: &str) -> Option<Vec<u8>>;
-    /// Returns the state of a path. `None` if it does not exist or does not answer.
+    /// Returns the state of a path. `None` if it does not exist.
     fn inspect(&self, path: &str) -> Option<FileState>;
     /// Returns the directory of the tests that are installed with this program.
     fn shipped_tests(&self) -> String;
@@ -149,6 +154,11 @@ impl Site<'_> {
         self.run_tool(program, arguments).is_some_and(|reply| reply.code != 0)
     }
 
+    fn read_mounts(self) -> Mounts {
+        let managed = storage::managed_directories(self);
+        Mounts::sort(&self.read_text("/proc/self/mountinfo"), &self.read_text("/etc/fstab"), &managed)
+    }
+
     fn read_text(&self, path: &str) -> String {
         String::from_utf8_lossy(&self.host.read(path).unwrap_or_default()).into_owned()
     }
@@ -178,9 +188,7 @@ pub fn verify(
     memory: &mut Memory,
 ) -> NodeReport {
     let site = Site { status, node, surroundings, host, mounts: &Mounts::default() };
-    let managed = storage::managed_directories(site);
-    let mounts = Mounts::sort(&site.read_text("/proc/self/mountinfo"), &site.read_text("/etc/fstab"), &managed);
-    let site = Site { mounts: &mounts, ..site };
+    let site = Site { mounts: &site.read_mounts(), ..site };
 
     let coverage = surroundings.coverage(&status.input);
     let mut report = NodeReport { at: status.input.now.timestamp(), epoch: epoch_of(status), ..NodeReport::default() };
@@ -191,5 +199,43 @@ pub fn verify(
     node::test(site, &coverage, &mut report);
     devices::test(site, &coverage, &mut report);
     resources::test(site, memory, &mut report);
+
+    let name = &status[node].name;
+    let earlier = surroundings.reports.iter().find(|(own, _)| own.eq_ignore_ascii_case(name));
+    for (key, tested) in report.results.iter_mut().filter(|(_, tested)| tested.is_skipped) {
+        let defect = earlier.and_then(|(_, own)| own.results.get(key)).filter(|own| own.certainty == Certainty::Broken);
+        *tested = defect.unwrap_or(tested).clone();
+    }
+
+    let own = Surroundings { reports: [(name.clone(), report.clone())].into(), ..Surroundings::default() };
+    report.failed =
+        Readiness::new(status, &coverage, &own).defects().map(|(_, subject, _)| subject.to_string()).collect();
     report
+}
+
+/// Validates the changed parameters of OCF resources on a node, in the sandbox. Returns why those fail that the change breaks.
+#[must_use]
+pub fn validate_change(
+    [old, new]: [&Status; 2],
+    name: &str,
+    surroundings: &Surroundings,
+    host: &dyn Host,
+) -> BTreeMap<String, String> {
+    let validate = |status: &Status, rsc| {
+        let node = status.nodes.find(name)?;
+        let is_candidate = candidates(status).iter().any(|(own, nodes)| *own == rsc && nodes.contains(&node));
+        let site = Site { status, node, surroundings, host, mounts: &Mounts::default() };
+        let site = Site { mounts: &site.read_mounts(), ..site };
+        (is_candidate && status.resources.definition(rsc).is_of_class("ocf"))
+            .then(|| resources::validate(site, rsc, &storage::Absent::find(site)))
+    };
+    let judge = |(before, after)| {
+        let tested = validate(new, after).filter(|tested| tested.certainty == Certainty::Broken)?;
+        validate(old, before).filter(|earlier| earlier.reason != tested.reason)?;
+        Some((
+            new.resources.definition(after).id.clone(),
+            format!("with its new parameters on {name}, {}", tested.reason),
+        ))
+    };
+    reconfigured(old, new).into_iter().filter_map(judge).collect()
 }

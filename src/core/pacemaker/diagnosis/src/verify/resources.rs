@@ -36,11 +36,15 @@ pub(super) fn test(site: Site<'_>, memory: &mut Memory, report: &mut NodeReport)
     let absent = Absent::find(site);
     for (rsc, _) in candidates(status).into_iter().filter(|(_, nodes)| nodes.contains(&node)) {
         let [start, promotion] = match reason_to_skip(site, rsc) {
-            Some(reason) => [reason; 2].map(Tested::untested),
+            Some(reason) => [reason; 2].map(Tested::skipped),
             None => test_roles(site, rsc, &absent, memory, report),
         };
         report.results.insert(key_of(status, rsc, node, None), start);
         if is_promotable(status, rsc) {
+            // A replica that is stopped for now keeps the defect that it had while it ran.
+            if local_instance(site, rsc).is_none() {
+                report.results.insert(key_of(status, rsc, node, Some("Unpromoted")), Tested::skipped("it did not run"));
+            }
             report.results.insert(promotion_key(status, rsc, node), promotion);
         }
     }
@@ -148,7 +152,7 @@ fn test_primitive(
 }
 
 /// Runs the validation of an OCF agent.
-fn validate(site: Site<'_>, rsc: RscId, absent: &Absent<'_>) -> Tested {
+pub(super) fn validate(site: Site<'_>, rsc: RscId, absent: &Absent<'_>) -> Tested {
     let Site { status, node, host, surroundings, mounts } = site;
     let definition = status.resources.definition(rsc);
     let query = match agent_query(site, rsc, agent_timeout(timeout_of(status, rsc, &Task::Start, 0))) {
@@ -199,7 +203,7 @@ fn test_unit(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut NodeR
     let properties = "--property=LoadState,UnitFileState,ExecStart,RootDirectory,RootImage";
     let Some(reply) = site.run_tool("systemctl", &["show", properties, "--", &unit]).filter(|reply| reply.code == 0)
     else {
-        return Tested::untested("systemd did not answer");
+        return Tested::skipped("systemd did not answer");
     };
     let get = |name: &str| {
         reply.stdout.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix('=')).unwrap_or_default()

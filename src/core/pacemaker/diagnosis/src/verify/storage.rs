@@ -131,13 +131,10 @@ impl<'a> Absent<'a> {
         Absent { site, needs: Graph::of_needs(all_ties(status)), providers }
     }
 
-    /// Returns the directories whose files a test of `rsc` cannot see.
+    /// Returns the directories that other resources than `rsc` provide.
     pub(super) fn directories(&self, rsc: RscId) -> Vec<&str> {
         let others = self.providers.iter().filter(|(provider, _)| *provider != rsc);
-        others
-            .filter_map(|(_, supply)| supply.directory())
-            .chain(self.site.mounts.hidden.iter().map(String::as_str))
-            .collect()
+        others.filter_map(|(_, supply)| supply.directory()).collect()
     }
 
     /// Returns a text with the targets of the links in its paths, since a configuration often links to shared storage.

@@ -30,7 +30,7 @@ pub(crate) fn found(check: &Check, kind: &str) -> Vec<String> {
 fn corosync(nodes: u32, needed: u32) -> Corosync {
     let members = (1..=nodes).map(|id| (id.to_string(), 1)).collect();
     let votes = Votes { members, total: nodes, expected: nodes, needed, ..Votes::default() };
-    Corosync { votes, links: 2, detection: Duration::from_millis(6600), device_sync: None }
+    Corosync { votes, links: 2, detection: Duration::from_millis(6600), ..Corosync::default() }
 }
 
 fn with(corosync: Corosync) -> Surroundings {
@@ -529,4 +529,44 @@ fn a_bare_configuration_has_the_outlooks_of_its_running_cluster() {
     let bare = crate::edited(&Setup::shop().cib(), "crm_feature_set=\"3.16.1\"", "");
     let [file, running] = [bare, Setup::shop().running()].map(|cib| check_cib(&cib, &Surroundings::default()));
     assert_eq!(file.outlooks(), running.outlooks());
+}
+
+#[test]
+fn a_finding_names_all_services_with_the_same_remedy() {
+    let resources = ["db", "vip", "web"].map(|id| primitive(id, "")).concat();
+    let tag = "<tags><tag id='all'><obj_ref id='db'/><obj_ref id='vip'/><obj_ref id='web'/></tag></tags>".to_owned();
+    let constraints = location("cli-ban-2", "all", "n2", "-INFINITY");
+    let texts = found(&check(&Setup { nodes: 2, resources, constraints, more: tag, ..Setup::shop() }), "node-loss");
+    assert!(texts[0].starts_with("If n1 is lost, db, vip and web stay down"), "{texts:?}");
+}
+
+#[test]
+fn the_last_node_is_told_to_start_the_others() {
+    let down = Events { down: vec!["n2".to_owned(), "n3".to_owned()], ..Events::default() };
+    let check = check_cib(&transit(&after(&Setup::shop().running(), &down)), &Surroundings::default());
+    assert_eq!(advice_on_losses(&check), ["Start n2 and n3"]);
+}
+
+#[test]
+fn a_file_with_unfencing_restarts_nothing_on_the_survivors() {
+    let provides = meta("power", &[("provides", "unfencing")]) + "<operations>";
+    let check = check(&Setup { devices: Setup::shop().devices.replace("<operations>", &provides), ..Setup::shop() });
+    let loss = check.outlooks().iter().find(|own| own.fault.node() == "n3").expect("a loss");
+    assert_eq!(loss.restarted, [""; 0]);
+}
+
+#[test]
+fn a_long_chain_shares_its_simulations_and_still_shows_a_fatal_failure() {
+    let mut setup = Setup { resources: String::new(), constraints: String::new(), ..Setup::shop() };
+    for index in 0..60 {
+        let policy = if index == 59 { "interval='10s' on-fail='stop'" } else { "interval='10s'" };
+        setup.resources += &primitive(&format!("r{index}"), "").replace("interval='10s'", policy);
+    }
+    let members: String = (0..60).map(|index| format!("<resource_ref id='r{index}'/>")).collect();
+    setup.constraints = format!("<rsc_order id='chain'><resource_set id='all'>{members}</resource_set></rsc_order>");
+
+    let mut check = Check::new(input(&setup.cib()), &Surroundings::default());
+    assert!(std::iter::from_fn(|| check.step().then_some(())).count() < 20);
+    let fatal = check.outlooks().iter().filter(|own| own.fault.kind() == "resource-failure" && !own.is_survived());
+    assert_eq!(fatal.map(|own| own.fault.subject()).collect::<Vec<_>>(), ["r59"]);
 }

@@ -228,8 +228,9 @@ fn a_manual_request_is_only_the_cause_if_it_came_before_the_loss() {
 #[test]
 fn a_fencing_that_the_history_dates_earlier_than_the_journal_counts_once() {
     let history = [HistoryEntry { delegate: None, ..fencing("n1", State::Done, 91, "") }];
-    for (journal, lost_at) in [(survivor(&[]), Some(100_000)), (Journal::default(), None)] {
-        let absence = journal.last_absence("n1", Millis::MAX, &history, None).expect("an absence");
+    for (mut journal, lost_at) in [(survivor(&[]), Some(100_000)), (Journal::default(), None)] {
+        journal.missed_fencings(&history).into_iter().for_each(|entry| journal.add(entry));
+        let absence = journal.last_absence("n1", Millis::MAX, None).expect("an absence");
         assert_eq!(absence.attempts.len(), 1);
         assert_eq!(absence.lost_at, lost_at);
     }
@@ -365,4 +366,49 @@ fn the_fencing_after_a_failure_belongs_to_that_failure() {
     let incidents = journal.incidents(200_000);
     assert_eq!(incidents.len(), 1);
     assert_eq!(incidents[0].time, 100_000..130_000);
+}
+
+const HOUR: Millis = 3_600_000;
+
+fn times(journal: &Journal) -> Vec<Millis> {
+    journal.entries().iter().map(|entry| entry.at).collect()
+}
+
+#[test]
+fn entries_of_a_fast_clock_move_back_and_later_ones_keep_their_times() {
+    let early = [state(Presence::Online, HOUR), vanished(9 * HOUR, Some(0)), recovered(9 * HOUR + 4000, false)];
+    let journal = journal_of(early.into_iter().chain([vanished(7 * HOUR, Some(0)), recovered(7 * HOUR + 6000, false)]));
+    assert_eq!(times(&journal), [HOUR, 7 * HOUR - 4000, 7 * HOUR, 7 * HOUR, 7 * HOUR + 6000]);
+}
+
+#[test]
+fn a_boot_with_a_slow_clock_leaves_earlier_entries_alone_once_it_is_corrected() {
+    let before = [vanished(9 * HOUR, Some(0)), recovered(9 * HOUR + 4000, false)];
+    let boot = [state(Presence::Online, 5 * HOUR), Sign::ClockStepped(5 * HOUR).noticed_at(10 * HOUR + 9)];
+    let journal = journal_of(before.into_iter().chain(boot));
+    assert_eq!(times(&journal), [9 * HOUR, 9 * HOUR + 4000, 10 * HOUR, 10 * HOUR + 9]);
+}
+
+#[test]
+fn a_rebooted_node_takes_its_fencing_from_the_history() {
+    let Fact::Fall(fall) = vanished(0, Some(100_000)).fact else { unreachable!() };
+    let unseen = Fall { cause: Cause { origin: Origin::Unseen, ..fall.cause.clone() }, ..fall };
+    let boot = [Fact::Gap(Some(100_000)), Fact::Fall(unseen)].map(|fact| Entry { at: 200_000, fact });
+    let seen =
+        [Sign::Watching("n1".to_owned()).noticed_at(0)].into_iter().chain(boot).chain([recovered(200_000, true)]);
+    let missed = journal_of(seen.clone()).missed_fencings(&[fencing("n1", State::Done, 110, "n2")]);
+
+    let journal = journal_of(seen.chain(missed));
+    let incidents = journal.incidents(300_000);
+    assert_eq!(
+        incidents.iter().map(|own| (own.time.start, &*own.cause)).collect::<Vec<_>>(),
+        [(110_000, "n1 was fenced")]
+    );
+    assert!(headline(&journal).expect("an account").contains("n1 was lost"));
+}
+
+#[test]
+fn a_replaced_daemon_is_an_incident() {
+    let journal = journal_of([Sign::DaemonReplaced("pacemaker-fenced".to_owned()).noticed_at(5000)]);
+    assert_eq!(journal.incidents(9000)[0].cause, "pacemaker-fenced crashed or hung on this node, and was replaced");
 }

@@ -2,7 +2,7 @@
 
 use crate::{Setup, edited, input, location, pairs, primitive, with_result};
 use core_diagnosis::{
-    Preview,
+    Preview, Surroundings,
     journal::{Entry, Fact, Journal, Moment, Recorder},
 };
 use core_status::Task;
@@ -14,7 +14,7 @@ fn a_preview_with_201_edits_has_reasons_but_no_causes() {
         let harmless: String = (1..edits).map(|number| location(&format!("l{number}"), "db", "n3", "0")).collect();
         let new = edited(&Setup::shop().and(&harmless).cib(), "secret", "other");
 
-        let preview = Preview::of(input(&old), &new, &mut |_, _| ());
+        let preview = Preview::of(input(&old), &new, &Surroundings::default(), &mut |_, _| ());
         assert_eq!(preview.edits.len(), edits);
         assert_ne!(preview.disruptions[0].reason, "");
         assert_eq!(preview.disruptions[0].causes.len(), causes);
@@ -73,6 +73,6 @@ fn the_11th_transition_is_not_simulated() {
 
     // Only a running resource can displace an old one from n1. So the new ones pass through n2, one in each transition.
     add_eleven(&mut setup, "new", ["200", "100"]);
-    let preview = Preview::of(input(&full), &enlarge_n1(setup.cib()), &mut |_, _| ());
+    let preview = Preview::of(input(&full), &enlarge_n1(setup.cib()), &Surroundings::default(), &mut |_, _| ());
     assert_eq!(preview.calls.iter().filter(|call| call.task == Task::Start && call.node == "n2").count(), 10);
 }

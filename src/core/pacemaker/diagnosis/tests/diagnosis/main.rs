@@ -4,7 +4,6 @@
 mod check;
 mod dates;
 mod evidence;
-mod inquiry;
 mod journal;
 mod limits;
 mod masking;
@@ -12,9 +11,11 @@ mod mistakes;
 mod options;
 mod preflight;
 mod preview;
+mod sources;
 mod variables;
 mod verdict;
 mod verify;
+mod why;
 
 use core_cib_model::values::DateTime;
 use core_scheduler::{Events, Plan, Settings, inject, schedule};

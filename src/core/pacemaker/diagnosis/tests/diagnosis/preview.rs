@@ -1,9 +1,9 @@
 use crate::{Setup, edited, input, location, meta, primitive};
-use core_diagnosis::{Preview, with_standby};
+use core_diagnosis::{Preview, Surroundings, with_standby};
 use core_xml::Document;
 
 fn preview(old: &Document, new: &Document) -> Preview {
-    Preview::of(input(old), new, &mut |_, _| ())
+    Preview::of(input(old), new, &Surroundings::default(), &mut |_, _| ())
 }
 
 /// Returns each disruption with its causes.
@@ -96,4 +96,40 @@ fn a_standby_is_previewed_without_a_file_and_a_change_of_primary_leads() {
 
     let was_in_standby = edited(&cib, "<nvpair", "<nvpair id='old' name='standby' value='off'/><nvpair");
     assert!(standby(&was_in_standby, "n1")[0].ends_with("changed attribute standby of n1"));
+}
+
+#[test]
+fn a_standby_whose_successors_are_broken_leaves_its_services_down() {
+    let cib = Setup::shop().running();
+    let outages = |broken: &[&str]| {
+        let rules: Vec<[&str; 3]> = broken.iter().map(|node| [node, "validate-all", "INSTANCE=db"]).collect();
+        let rules: Vec<crate::verify::Rule<'_>> = rules.iter().map(|parts| (&parts[..], 5, "no key")).collect();
+        let (known, _) = crate::verify::Hosts::default().verify(&cib, &rules);
+        Preview::of(input(&cib), &with_standby(input(&cib), "n1").expect("a node"), &known, &mut |_, _| ())
+    };
+
+    let partly = outages(&["n2:"]);
+    assert_eq!(partly.outages, []);
+    assert!(disruptions(&partly).iter().any(|own| own.starts_with("db moves from n1 to n3")), "{partly:?}");
+    let first = outages(&["n2:", "n3:"]).findings().remove(0);
+    assert!(first.text.starts_with("db and web would stay down: db cannot start on n2 and n3"), "{first:?}");
+}
+
+#[test]
+fn only_a_stop_that_nobody_has_asked_for_is_an_outage() {
+    let cib = Setup::shop().running();
+    let bans = ["n1", "n2", "n3"].map(|node| location(&format!("no-{node}"), "db", node, "-INFINITY")).concat();
+    assert_eq!(preview(&cib, &Setup::shop().and(&bans).cib()).outages[0].resources, ["db", "web"]);
+
+    let resources = primitive("db", &meta("db", &[("target-role", "Stopped")])) + &primitive("web", "");
+    assert_eq!(preview(&cib, &Setup { resources, ..Setup::shop() }.cib()).outages, []);
+}
+
+#[test]
+fn changed_parameters_are_not_tested() {
+    let cib = Setup::shop().running();
+    assert_eq!(
+        preview(&cib, &edited(&cib, "secret", "other")).assumptions[0],
+        "the new parameters of web are not tested"
+    );
 }

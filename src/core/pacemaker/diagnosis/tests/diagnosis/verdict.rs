@@ -1,14 +1,22 @@
 use crate::{
     Setup, after, check::check_cib, edited, input, location, meta, primitive, transit, verify::fencing, with_result,
 };
-use core_diagnosis::{NetworkFault, Preview, Reach, Severity, Surroundings, Verdict, with_configuration};
+use core_diagnosis::{
+    Answers, Corosync, NetworkFault, Preview, Risks, Severity, Surroundings, Survey, Verdict, Votes, with_configuration,
+};
 use core_messages::fencer::{FenceResult, HistoryEntry, State};
 use core_scheduler::Events;
 use core_status::Status;
 use core_xml::Document;
 
+fn verdict(cib: &Document, fencing: &[HistoryEntry], corosync: Corosync) -> Verdict {
+    let answers = Answers { fencing: Ok(fencing.to_vec()), corosync: Ok(Some(corosync)), ..crate::sources::answers() };
+    Verdict::of(&Status::read(input(cib)), &Survey::new(answers, None), &[])
+}
+
 fn judge(cib: &Document, fencing: &[HistoryEntry]) -> (Severity, Vec<String>) {
-    let verdict = Verdict::of(&Status::read(input(cib)), Reach { fencing, ..Reach::default() });
+    let verdict = verdict(cib, fencing, Corosync::default());
+    assert!(verdict.findings.iter().all(|own| own.severity == Severity::Ok || !own.advice.is_empty()), "{verdict:?}");
     (verdict.severity(), verdict.findings.into_iter().map(|finding| finding.text).collect())
 }
 
@@ -61,8 +69,7 @@ fn entry(state: State) -> HistoryEntry {
 fn only_a_partition_that_may_fence_is_told_to() {
     let advises_fencing = |quorum: &str, fencing| {
         let events = Events { failed: vec!["n3".to_owned()], quorum: Some(quorum.to_owned()), ..Events::default() };
-        let status = Status::read(input(&after(&Setup::shop().running(), &events)));
-        let findings = Verdict::of(&status, Reach { fencing, ..Reach::default() }).findings;
+        let findings = verdict(&after(&Setup::shop().running(), &events), fencing, Corosync::default()).findings;
         findings.iter().any(|finding| finding.advice.ends_with("to power-cycle n3, run: stonith_admin --reboot n3"))
     };
 
@@ -97,13 +104,15 @@ fn a_revoked_ticket_blocks_what_it_freezes() {
 
 #[test]
 fn a_fault_that_corosync_works_round_is_a_warning_with_advice() {
+    let names = [(1, "ash".to_owned()), (13, "elm".to_owned())].into();
     let fault =
-        NetworkFault::read("runtime.faults.lossy.3.1", "Link 1 loses packets. Check its cables").expect("a fault");
-    assert_eq!([&fault.kind, &fault.node, &fault.link], ["lossy", "3", "1"]);
-    let status = Status::read(input(&Setup::shop().running()));
-    let findings = Verdict::of(&status, Reach { network_faults: &[fault], ..Reach::default() }).findings;
+        NetworkFault::read("runtime.faults.lossy.13.1", "Node 1 loses packets of node 13. Check its cables", &names);
+    let fault = fault.expect("a fault");
+    assert_eq!([&fault.kind, &fault.node, &fault.peer, &fault.link], ["lossy", "13", "elm", "1"]);
+    let findings =
+        verdict(&Setup::shop().running(), &[], Corosync { faults: vec![fault], ..Corosync::default() }).findings;
     let shown: Vec<_> = findings.iter().map(|found| (found.severity, &*found.text, &*found.advice)).collect();
-    assert_eq!(shown, [(Severity::Warning, "Link 1 loses packets", "Check its cables")]);
+    assert_eq!(shown, [(Severity::Warning, "ash loses packets of elm", "Check its cables")]);
 }
 
 #[test]
@@ -116,16 +125,23 @@ fn the_resources_of_a_lost_node_share_one_finding() {
 
 #[test]
 fn a_silent_quorum_device_is_a_warning() {
-    let status = Status::read(input(&Setup::shop().running()));
+    let votes = Votes { is_device_silent: true, ..Votes::default() };
     assert_eq!(
-        Verdict::of(&status, Reach { is_quorum_device_silent: true, ..Reach::default() }).severity(),
+        verdict(&Setup::shop().running(), &[], Corosync { votes, ..Corosync::default() }).severity(),
         Severity::Warning
     );
 }
 
 fn with_check(cib: &Document, members: usize) -> Verdict {
-    let risks = check_cib(cib, &Surroundings::default()).risks();
-    Verdict::of(&Status::read(input(cib)), Reach { members, ..Reach::default() }).with_risks(risks.as_ref())
+    let votes = Votes { members: (0..members).map(|id| (id.to_string(), 1)).collect(), ..Votes::default() };
+    verdict(cib, &[], Corosync { votes, ..Corosync::default() })
+        .with_risks(&check_cib(cib, &Surroundings::default()).risks())
+}
+
+#[test]
+fn a_service_without_a_monitor_is_a_warning() {
+    let resources = Setup::shop().resources.replace("interval='10s'", "interval='10s' enabled='false'");
+    assert!(with_check(&Setup { resources, ..Setup::shop() }.running(), 2).summary().starts_with("db has no monitor"));
 }
 
 #[test]
@@ -143,10 +159,7 @@ fn a_disabled_fence_device_is_one_warning() {
 #[test]
 fn all_is_only_well_after_a_check_and_with_its_gaps() {
     let cib = Setup::shop().running();
-    assert_eq!(
-        Verdict::of(&Status::read(input(&cib)), Reach::default()).with_risks(None).severity(),
-        Severity::Unknown
-    );
+    assert_eq!(verdict(&cib, &[], Corosync::default()).with_risks(&Risks::default()).severity(), Severity::Unknown);
     assert_eq!(with_check(&cib, 2).summary(), "No problem found. Note: verify has not run on n1, n2 and n3");
 }
 
@@ -156,7 +169,7 @@ fn a_harmful_change_without_disruptions_is_not_well() {
     let judge = |setup: Setup| {
         let new = with_configuration(&old, &setup.cib()).expect("a configuration");
         let [before, after] = [&old, &new].map(|cib| check_cib(cib, &Surroundings::default()));
-        let preview = Preview::of(input(&old), &new, &mut |_, _| ());
+        let preview = Preview::of(input(&old), &new, &Surroundings::default(), &mut |_, _| ());
         preview.judge(after.verdict_at_rest(), &after.worse_than(&before))
     };
 

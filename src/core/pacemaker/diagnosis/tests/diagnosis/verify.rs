@@ -58,6 +58,7 @@ impl Host for Scripted<'_> {
         let text = self.answer(&format!("inspect {path}.")).map_or(usual, |(_, text)| text);
         (text != "missing").then(|| FileState {
             real_path: path.to_owned(),
+            is_hanging: text == "hanging",
             is_program: false,
             is_full: text == "full",
             is_read_only: text == "read-only",
@@ -121,6 +122,8 @@ pub(crate) struct Hosts {
     pub(crate) fencing: Vec<HistoryEntry>,
     /// The earlier configuration, if it differs from the current one.
     pub(crate) past: Option<Document>,
+    /// The results of the last run.
+    pub(crate) reports: BTreeMap<String, NodeReport>,
 }
 
 impl Hosts {
@@ -131,7 +134,13 @@ impl Hosts {
         let describe = |agent: &str| (("test".to_owned(), agent.to_owned()), AgentDescription::parse(METADATA).ok());
         let agents = ["Agent", "IPaddr2", "apache"].map(describe).into();
         let sbd = Some(Sbd { watchdog_timeout: None, devices: vec![("/dev/a".to_owned(), Some([5, 10]))] });
-        let mut surroundings = Surroundings { agents, sbd, fencing: self.fencing.clone(), ..Surroundings::default() };
+        let mut surroundings = Surroundings {
+            agents,
+            sbd,
+            fencing: self.fencing.clone(),
+            reports: self.reports.clone(),
+            ..Surroundings::default()
+        };
 
         for node in status.nodes.ids() {
             let name = &status[node].name;
@@ -521,4 +530,37 @@ fn a_replica_of_mariadb_needs_no_score_while_its_primary_works() {
         check_cib(&cib, &Surroundings::default()).outlooks()[0].is_survived()
     };
     assert_eq!(["mariadb", "redis"].map(survives), [true, false]);
+}
+
+#[test]
+fn a_log_on_a_hidden_file_system_that_hangs_is_a_defect() {
+    let mounts = "1 1 8:1 / / rw - ext4 /dev/a rw\n2 1 0:9 / /var/log/app rw - nfs server:/log rw";
+    let result = |state| {
+        let rules: [Rule<'_>; 2] = [(&["mountinfo"], 0, mounts), (&["inspect /var/log/app/main."], 0, state)];
+        on_standby("Agent", &[("logfile", "/var/log/app/main")], &rules)
+    };
+    assert_eq!([result(""), result("hanging")], [NoDefect, Broken]);
+}
+
+#[test]
+fn a_defect_outlasts_a_skipped_test_and_a_new_parameter() {
+    let setup = |port, role| {
+        let content = crate::pairs("instance_attributes", "app", &[("port", port)])
+            + &crate::meta("app", &[("is-managed", role)]);
+        Setup {
+            resources: primitive("app", &content),
+            constraints: location("home", "app", "n1", "9"),
+            ..shop_with(&[])
+        }
+    };
+    let cib = setup("1", "true").running();
+    let (known, _) = verify_all(&cib, &[(&["n2:", "validate-all"], 5, "no key")]);
+    let defects =
+        |cib: &Document, known: &Surroundings| Readiness::read(&Status::read(input(cib)), known).findings().len();
+    let changed = |setup: Setup| core_diagnosis::with_configuration(&cib, &setup.cib()).expect("a configuration");
+    assert_eq!(defects(&changed(setup("2", "true")), &known), 1);
+
+    let mut hosts = Hosts { reports: known.reports, ..Hosts::default() };
+    assert_eq!(defects(&cib, &hosts.verify(&changed(setup("1", "false")), &[]).0), 1);
+    assert_eq!(defects(&cib, &hosts.verify(&cib, &[]).0), 0);
 }

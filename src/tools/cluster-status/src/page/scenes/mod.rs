@@ -6,7 +6,7 @@ use crate::{
     cibs::input_of,
     corosync::{Corosync, Link, Member, Peer},
     questions::Checked,
-    report::Report,
+    report::tests::report_on,
     watcher::View,
 };
 use core_agents::AgentDescription;
@@ -123,6 +123,7 @@ fn form_ring(nodes: &[String], members: u32) -> Corosync {
     let expected = u32::try_from(nodes.len()).unwrap();
     let quorum = if expected == 2 { 1 } else { expected / 2 + 1 };
     let peer = |(name, id)| Peer { id, name, links: vec![(0, id <= members), (1, id <= members)] };
+    let names = all().map(|(name, id)| (id, name)).collect();
     let lossy = "Link 1 between node 1 and node 2 loses packets. Check its cables, ports and load";
 
     Corosync {
@@ -138,7 +139,10 @@ fn form_ring(nodes: &[String], members: u32) -> Corosync {
         members: all().take(members as usize).map(|(name, id)| Member { id, name, votes: 1 }).collect(),
         peers: all().skip(1).map(peer).collect(),
         links: [0, 1].map(|number| Link { number, address: format!("10.0.{number}.1"), is_faulty: false }).into(),
-        faults: Vec::from_iter(NetworkFault::read("runtime.faults.lossy.2.1", lossy)),
+        facts: core_diagnosis::Corosync {
+            faults: Vec::from_iter(NetworkFault::read("runtime.faults.lossy.2.1", lossy, &names)),
+            ..Default::default()
+        },
         latencies: (2..=members).map(|id| (id, 0, 200 + u64::from(id))).collect(),
         ..Corosync::default()
     }
@@ -149,7 +153,7 @@ fn publish(cib: Document, corosync: Corosync, faults: usize) -> View {
     let mut check = Check::new(input_of(cib.clone(), sys_cib::now()), &verify_nodes(&read_status(&cib)));
     while check.progress().0 < faults && check.step() {}
 
-    let report = Report::of(cib, sys_cib::now(), Vec::new(), &[], Some(corosync));
+    let report = report_on(cib, sys_cib::now(), Some(corosync));
     View { report: report.into(), checked: Some(Checked::of(&check).into()), ..View::default() }
 }
 
@@ -174,7 +178,7 @@ fn large() -> View {
     corosync.peers[3].links = vec![(0, false), (1, false)];
     corosync.peers[7].links[0].1 = false;
     let relayed = "Node 1 reaches node 5 only through node 3. Repair the network between them";
-    corosync.faults.extend(NetworkFault::read("runtime.faults.relayed.5", relayed));
+    corosync.facts.faults.extend(NetworkFault::read("runtime.faults.relayed.5", relayed, &(1..).zip(nodes).collect()));
     publish(cib, corosync, 1)
 }
 

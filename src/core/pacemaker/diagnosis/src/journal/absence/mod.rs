@@ -381,26 +381,13 @@ impl Journal {
     /// Returns the absences of all nodes, the oldest first.
     #[must_use]
     pub fn absences(&self) -> Vec<Absence<'_>> {
-        self.absences_with(&[], self.local_name())
+        self.absences_of(self.local_name())
     }
 
-    /// Returns a node's last absence up to a time.
-    ///
-    /// The fencer's `history` adds the attempts that the journal has missed, such as the fencing of its own node. `live` is the
-    /// running cluster with the name of this node.
+    /// Returns a node's last absence up to a time. `live` is the running cluster with the name of this node.
     #[must_use]
-    pub fn last_absence(
-        &self,
-        node: &str,
-        until: Millis,
-        history: &[HistoryEntry],
-        live: Option<(&Input, &str)>,
-    ) -> Option<Absence<'_>> {
-        let has_ended = |entry: &&HistoryEntry| matches!(entry.state, State::Done | State::Failed);
-        let own = history.iter().filter(|entry| entry.target.eq_ignore_ascii_case(node) && !entry.is_unfencing());
-        let missed: Vec<Entry> = own.filter(has_ended).filter_map(|entry| self.missed_attempt(entry)).collect();
-
-        let all = self.absences_with(&missed, live.map(|(_, name)| name).or(self.local_name()));
+    pub fn last_absence(&self, node: &str, until: Millis, live: Option<(&Input, &str)>) -> Option<Absence<'_>> {
+        let all = self.absences_of(live.map(|(_, name)| name).or(self.local_name()));
         let mut last = all.into_iter().rfind(|own| own.node.eq_ignore_ascii_case(node) && own.at <= until)?;
 
         for Attempt { execution, .. } in last.attempts.iter_mut().filter(|attempt| attempt.failure.is_none()) {
@@ -411,6 +398,14 @@ impl Journal {
             }
         }
         Some(last)
+    }
+
+    /// Returns entries for the attempts in the fencer's history that the journal lacks, such as the fencing of its own node.
+    #[must_use]
+    pub fn missed_fencings(&self, history: &[HistoryEntry]) -> Vec<Entry> {
+        let ended =
+            history.iter().filter(|own| matches!(own.state, State::Done | State::Failed) && !own.is_unfencing());
+        ended.filter_map(|entry| self.missed_attempt(entry)).collect()
     }
 
     /// Converts an entry of the fencer's history. Returns `None` if the journal has it.
@@ -428,6 +423,7 @@ impl Journal {
             action: Some(entry.action.clone()),
             origin: entry.origin.clone().map(String::from),
             delegate: entry.delegate.clone(),
+            is_late: true,
             ..Execution::default()
         };
         let fact = Fact::Fencing {
@@ -440,11 +436,9 @@ impl Journal {
         Some(Entry { at, fact })
     }
 
-    fn absences_with(&self, more: &[Entry], local: Option<&str>) -> Vec<Absence<'_>> {
-        let mut entries: Vec<&Entry> = self.entries.iter().chain(more).collect();
-        entries.sort_by_key(|entry| entry.at);
+    fn absences_of(&self, local: Option<&str>) -> Vec<Absence<'_>> {
         let mut roll = Roll::default();
-        entries.into_iter().for_each(|entry| roll.follow(entry, local));
+        self.entries.iter().for_each(|entry| roll.follow(entry, local));
 
         let mut observations: Vec<&Observation> = self.observations().collect();
         observations.sort_by_key(|own| own.at);

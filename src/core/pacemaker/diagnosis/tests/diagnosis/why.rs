@@ -1,21 +1,51 @@
 use crate::{Setup, after, edited, input, input_at, location, meta, plan, primitive, transit, with_result};
-use core_diagnosis::{Answer, Inquiry, with_configuration};
+use core_diagnosis::{
+    NetworkFault,
+    journal::{Journal, Millis},
+    why::{Explanation, Inquiry, Live, Question, SavedInputs},
+    with_configuration,
+};
+use core_messages::fencer::State;
 use core_scheduler::{Events, Tense};
 use core_xml::Document;
+use std::cell::Cell;
 
-/// Searches inputs, which are given from the oldest on. Their times and names are their numbers.
-fn ask(name: &str, until: Option<i64>, inputs: &[&Document], live: Option<&Document>) -> Answer {
-    let mut inquiry = Inquiry::new(name, until, live.map(|cib| (input(cib), "n2")));
-    for (time, cib) in (0..).zip(inputs).collect::<Vec<_>>().into_iter().rev() {
-        if inquiry.read(input_at(cib, time), &time.to_string()).is_break() {
-            break;
-        }
-    }
-    inquiry.finish()
+fn clock(time: Millis) -> String {
+    (time / 1000).to_string()
 }
 
-fn told(answer: &Answer) -> String {
-    answer.tale.as_ref().map_or_default(|tale| tale.story.tell(Tense::Past, Some(&format!("at {}", tale.at))))
+fn on_n2(cib: &Document) -> Live {
+    Live { input: input(cib), node: "n2".to_owned(), fencing: Vec::new(), faults: Vec::new() }
+}
+
+/// Searches inputs, which are given from the oldest on. Their times are their numbers. Also returns how many were read.
+fn explain<T>(
+    (name, until): (&str, Option<i64>),
+    (journal, inputs): (Journal, &[&Document]),
+    live: Option<Live>,
+    show: impl FnOnce(Explanation<'_>) -> T,
+) -> (T, usize) {
+    let reads = Cell::new(0);
+    let read = |index: usize| {
+        reads.set(reads.get() + 1);
+        let number = inputs.len() - 1 - index;
+        Ok(input_at(inputs[number], number.try_into().expect("a small number")))
+    };
+    let inputs = SavedInputs { count: inputs.len(), read: &read, path: &|index| index.to_string() };
+    let until = until.map(|seconds| seconds * 1000);
+    let inquiry =
+        Inquiry::new(Question { name, until, journal, is_journal_current: false, live, inputs, clock: &clock });
+    (show(inquiry.explain().expect("a known name")), reads.get())
+}
+
+/// Returns the first paragraph.
+fn told(name: &str, until: Option<i64>, inputs: &[&Document], live: Option<&Document>) -> String {
+    explain((name, until), (Journal::default(), inputs), live.map(on_n2), |found| found.tell(&clock).remove(0)).0
+}
+
+/// Returns the nodes to ask.
+fn referred(inputs: &[&Document], live: &Document) -> Vec<String> {
+    explain(("db", None), (Journal::default(), inputs), Some(on_n2(live)), |found| found.ask).0
 }
 
 fn reconfigured(cib: &Document, setup: &Setup) -> Document {
@@ -37,16 +67,16 @@ fn a_story_begins_with_its_first_cause() {
     }
     let inputs: Vec<&Document> = inputs.iter().collect();
     assert_eq!(
-        told(&ask("web", None, &inputs, None)),
-        "db moved from n1 to n2 at 5, because its monitor failed on n1 for the third time (migration-threshold=3): \
-         'Simulated action result'. web followed it (colocation web-with-db)."
+        told("web", None, &inputs, None),
+        "web moved from n1 to n2 at 5. It began with db: its monitor failed on n1 for the third time (migration-threshold=3): \
+         'Simulated action result'. web followed: it belonged with db (colocation web-with-db)."
     );
     assert_eq!(
-        told(&ask("web", Some(2), &inputs, None)),
-        "db restarted on n1 at 1, because its monitor failed on n1: 'Simulated action result'. \
-         web restarted on n1, because it depended on db (order db-first)."
+        told("web", Some(2), &inputs, None),
+        "web restarted on n1 at 1. It began with db: its monitor failed on n1: 'Simulated action result'. \
+         web followed: it depended on db (order db-first)."
     );
-    assert_eq!(ask("db", Some(0), &inputs, None).tale, None);
+    assert!(told("db", Some(0), &inputs, None).starts_with("db neither stops nor moves"));
 }
 
 #[test]
@@ -54,18 +84,19 @@ fn a_move_that_takes_two_transitions_has_the_later_reason() {
     let failed = with_result(&Setup::shop().running(), "db_monitor_10000@n1=1");
     let stopped = with_result(&with_result(&failed, "web_stop_0@n1=0"), "db_stop_0@n1=0");
     let banned = reconfigured(&stopped, &Setup::shop().and(&location("away", "db", "n1", "-INFINITY")));
-    let answer = ask("db", None, &[&failed, &banned, &transit(&banned)], None);
-    assert_eq!(told(&answer), "db moved from n1 to n2 at 0, because location away kept it from n1.");
-    let follower = told(&ask("web", None, &[&failed, &banned, &transit(&banned)], None));
-    assert_eq!(follower, told(&answer) + " web followed it (colocation web-with-db).");
+    let inputs = [&failed, &banned, &transit(&banned)];
+    assert_eq!(told("db", None, &inputs, None), "db moved from n1 to n2 at 0: location away kept it from n1.");
+    assert!(
+        told("web", None, &inputs, None).starts_with("web moved from n1 to n2 at 0. It began with db: location away")
+    );
 }
 
 #[test]
 fn a_move_that_was_only_planned_is_left_out() {
     let cib = Setup::shop().running();
     let planned = reconfigured(&cib, &Setup::shop().and(&location("away", "db", "n1", "-INFINITY")));
-    assert!(ask("db", None, &[&cib, &planned], None).tale.is_some());
-    assert_eq!(ask("db", None, &[&cib, &planned, &cib], None).tale, None);
+    assert!(told("db", None, &[&cib, &planned], None).starts_with("db moved"));
+    assert!(told("db", None, &[&cib, &planned, &cib], None).starts_with("db neither stops nor moves"));
 }
 
 #[test]
@@ -74,10 +105,10 @@ fn a_move_without_an_input_names_the_dc() {
     let planned = reconfigured(&cib, &Setup::shop().and(&location("away", "db", "n1", "-INFINITY")));
     let (plan, graph) = plan(&planned);
     let moved = plan.simulate(&graph, planned.clone(), &[], 2000).cib;
-    assert_eq!(ask("db", None, &[&cib, &planned], Some(&moved)).elsewhere, None);
-    assert_eq!(ask("db", None, &[&cib], Some(&moved)).elsewhere.expect("another DC").nodes, ["n1"]);
+    assert_eq!(referred(&[&cib, &planned], &moved), [""; 0]);
+    assert_eq!(referred(&[&cib], &moved), ["n1"]);
     let led_here = edited(&moved, "dc-uuid=\"1\"", "dc-uuid=\"2\"");
-    assert_eq!(ask("db", None, &[&cib, &led_here], Some(&led_here)).elsewhere.expect("another DC").nodes, ["n1", "n3"]);
+    assert_eq!(referred(&[&cib, &led_here], &led_here), ["n1", "n3"]);
 }
 
 #[test]
@@ -125,14 +156,75 @@ fn promotions_are_explained_by_their_scores() {
 #[test]
 fn a_move_that_waits_for_fencing_has_not_happened() {
     let lost = after(&Setup::shop().running(), &Events { failed: vec!["n1".to_owned()], ..Events::default() });
-    let answer = ask("web", None, &[&lost], Some(&lost));
-    assert_eq!((answer.tale, answer.awaited.map(|awaited| awaited.node)), (None, Some("n1".to_owned())));
-    assert_eq!(ask("web", None, &[&lost], Some(&transit(&lost))).awaited, None);
+    let live = Live { fencing: vec![crate::verify::fencing("n1", State::Failed, 900, "n2")], ..on_n2(&lost) };
+    let ((text, awaited), _) = explain(("web", None), (Journal::default(), &[&lost]), Some(live), |found| {
+        (found.tell(&clock).remove(0), found.awaits_fencing_of)
+    });
+    assert!(
+        text.starts_with("web is not recovered from n1 yet") && text.contains("its fencing has failed once"),
+        "{text}"
+    );
+    assert_eq!(awaited.as_deref(), Some("n1"));
+    assert!(!told("web", None, &[&lost], Some(&transit(&lost))).contains("not recovered"));
+}
+
+#[test]
+fn inputs_in_which_a_resource_rests_are_skipped() {
+    let cib = Setup::shop().running();
+    let planned = reconfigured(&cib, &Setup::shop().and(&location("away", "db", "n1", "-INFINITY")));
+    let moved = transit(&planned);
+    let inputs = [vec![&cib; 1000], vec![&planned], vec![&moved; 2999]].concat();
+
+    let (text, reads) =
+        explain(("db", None), (Journal::default(), &inputs), None, |found| found.tell(&clock).remove(0));
+    assert!(text.starts_with("db moved from n1 to n2 at 1000: location away"), "{text}");
+    assert!(reads < 60, "{reads}");
+}
+
+/// The loss of n1, its fencing, and its return.
+const FENCED: &str = r#"{"at":100000,"fact":{"node":{"node":"n1","state":"lost","unnoticed":6000}}}
+    {"at":102000,"fact":{"fencing":{"node":"n1"}}}
+    {"at":102100,"fact":{"node":{"node":"n1","state":"stopped"}}}
+    {"at":200000,"fact":{"node":{"node":"n1","state":"online"}}}
+    "#;
+
+fn about_n1(later: &str, bulletin: &str, live: Option<Live>) -> Vec<String> {
+    let mut journal = Journal::default();
+    assert_eq!(journal.read([FENCED, later].concat().as_bytes()), None);
+    journal.read_bulletin("n3", "n2", bulletin, 400_000).into_iter().for_each(|entry| journal.add(entry));
+    explain(("n1", None), (journal, &[]), live, |found| found.tell(&clock)).0
+}
+
+#[test]
+fn the_latest_event_of_a_node_comes_first() {
+    assert!(about_n1("", r#"[[100100,{"lost":"n1"}]]"#, None)[0].starts_with("n1 was lost at"));
+
+    let told = about_n1(r#"{"at":300000,"fact":{"node":{"node":"n1","state":"stopped"}}}"#, "", None);
+    assert!(told[0].starts_with("n1 shut down cleanly"), "{told:?}");
+    assert!(told[1].starts_with("Before that: n1 was lost"), "{told:?}");
+}
+
+#[test]
+fn a_missed_loss_names_the_node_that_saw_it() {
+    let told = about_n1("", r#"[[300000,{"lost":"n1"}]]"#, None);
+    assert_eq!(told[0], "n3 saw n1 leave without a shutdown at 300. For the cause, ask on n3.");
+}
+
+#[test]
+fn a_wrong_key_or_cipher_comes_before_all_events() {
+    for kind in ["key", "encrypted", "unencrypted"] {
+        let names = [(1, "n1".to_owned()), (2, "n2".to_owned())].into();
+        let fault =
+            NetworkFault::read(&format!("runtime.faults.{kind}.1"), "Node 2 cannot hear node 1. Fix it", &names);
+        let live = Live { faults: Vec::from_iter(fault), ..on_n2(&Setup::shop().running()) };
+        assert_eq!(about_n1("", "", Some(live))[0], "n1 is cut off: n2 cannot hear n1. Fix it.");
+    }
 }
 
 /// Returns the trigger of a resource's interruption in the second of two inputs.
 fn trigger(name: &str, before: &Document, after: &Document) -> String {
-    ask(name, None, &[before, after], None).tale.expect("a tale").trigger.expect("a trigger").to_string()
+    let trigger = |found: Explanation<'_>| found.accounts[0].interruption.fall.cause.trigger.clone();
+    explain((name, None), (Journal::default(), &[before, after]), None, trigger).0.expect("a trigger").to_string()
 }
 
 #[test]
@@ -180,7 +272,10 @@ fn a_group_s_last_member_gets_the_first_member_s_failure_from_several_transition
     let mut later = counted;
     for member in ["d", "c", "b", "a"] {
         later = with_result(&later, &format!("{member}_stop_0@n1=0"));
-        let told = told(&ask("d", None, &[&uncounted, &later, &transit(&later)], None));
-        assert!(told.starts_with("a moved from n1 to n2 at 0, because its monitor failed"), "{member}: {told}");
+        let told = told("d", None, &[&uncounted, &later, &transit(&later)], None);
+        assert!(
+            told.starts_with("d moved from n1 to n2 at 0. It began with a: its monitor failed"),
+            "{member}: {told}"
+        );
     }
 }
