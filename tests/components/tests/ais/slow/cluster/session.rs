@@ -5,7 +5,7 @@ use core_ais_messages::limits::{ANSWER_GRACE, FRAME_MAX};
 use core_ais_messages::{
     Answer, Call, Error, Event, Hello, Mode, Outcome, Reply, Request, Role, SOCKET, VERSION, Welcome,
 };
-use std::io::{Read, Write};
+use std::io::{ErrorKind, Read, Write};
 use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
 use testkit::{
@@ -50,7 +50,12 @@ impl Session {
             if let Some(value) = take(&mut self.reader) {
                 return value;
             }
-            let count = self.stream.read(&mut buffer).expect("aisd answers");
+
+            // With a timeout on the socket, the kernel does not repeat an interrupted read.
+            let count = match self.stream.read(&mut buffer) {
+                Err(error) if error.kind() == ErrorKind::Interrupted => continue,
+                count => count.expect("aisd answers"),
+            };
             assert_ne!(count, 0, "aisd has ended the session");
             self.reader.push(&buffer[..count]);
         }
