@@ -112,4 +112,10 @@ impl AsyncClient {
     pub async fn nodes(&mut self) -> Result<Vec<KnownNode>, Error> {
         Ok(KnownNode::listed_in(&self.driver.ask(nodes::list(nearest_release())).await?))
     }
+
+    /// Sends any question, and returns its answer.
+    #[doc(hidden)]
+    pub async fn ask(&mut self, question: Document) -> Result<Document, Error> {
+        self.driver.ask(question).await
+    }
 }

@@ -2,14 +2,14 @@
 
 use core_diagnosis::{Answer, Silence, Source, Unanswered};
 use core_messages::{
-    attributes::{self, Change, Task, Values},
-    client::is_acknowledgement,
-    controller::{self, Request, part, task},
+    controller::{Request, part, task},
     executor, launcher, scheduler,
 };
 use nix::errno::Errno;
 use pacemaker_client::{
     ConnectError, Error,
+    attributes::{self, Change, Task, Values},
+    controller,
     fencer::{self, AsyncClient, Details, Event, HistoryEntry, Topic},
 };
 use std::time::Duration;
@@ -25,8 +25,8 @@ pub(crate) const NAME: &str = "cluster-status";
 pub(crate) const BUFFER: usize = 512 << 10;
 /// Time after which a daemon that has not answered counts as hanging.
 pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
-/// Interval at which the DC is asked again. A request is lost if an election is under way.
-const REPEAT_INTERVAL: Duration = Duration::from_secs(2);
+/// Times after which the DC is asked again. A request is lost if an election is under way.
+const REPETITIONS: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(6)];
 
 pub(crate) fn silence_of(error: Error) -> Silence {
     match error {
@@ -69,50 +69,52 @@ pub(crate) async fn greet_all(has_dc: bool) -> (bool, [Answer<()>; 4]) {
 
 /// Asks the DC through this node's controller. The request is no ping, because each of those leaves a notice in the DC's log.
 async fn ask_controller(has_dc: bool) -> Answer<()> {
-    let daemon =
-        ask(Source::Controller, async { Connection::connect(controller::NAME, 0).await.map_err(silence_of) }).await?;
+    let connect = || controller::AsyncClient::connect(ANSWER_TIMEOUT);
+    let mut daemon = ask(Source::Controller, async { connect().await.map_err(silence_of) }).await?;
     if !has_dc {
         return Ok(());
     }
 
+    // A slow DC may still answer an earlier request, so each one has a connection of its own.
     let request = Request { task: task::NODE_INFO, to: part::LEADER, from: NAME, host: None, reference: NAME };
-    let request = request.document(task::NODE_INFO, pacemaker_client::nearest_release());
-    let answered = Notify::new();
-    let repeat = async {
-        for call in 1..i32::MAX {
-            daemon.call(call, &request, ANSWER_TIMEOUT).await.map_err(silence_of)?;
-            sleep(REPEAT_INTERVAL).await;
-        }
-        Err(Silence::Timeout)
+    let request = || request.document(task::NODE_INFO, pacemaker_client::nearest_release());
+    let repeat = async |delay| {
+        sleep(delay).await;
+        connect().await?.ask(request()).await
     };
-    let listen = daemon.listen(|event| controller::data_in(&event).into_iter().for_each(|_| answered.notify_one()));
     let talk = async {
-        tokio::select! {
-            () = answered.notified() => Ok(()),
-            () = listen => Err(silence_of(Error::Disconnected)),
-            failure = repeat => failure,
-        }
+        let answer = tokio::select! {
+            answer = daemon.ask(request()) => answer,
+            answer = repeat(REPETITIONS[0]) => answer,
+            answer = repeat(REPETITIONS[1]) => answer,
+        };
+        answer.map(drop).map_err(silence_of)
     };
     ask(Source::Dc, talk).await
 }
 
-/// Returns the values of a node attribute.
-pub(crate) async fn read_attribute(name: &str) -> Answer<Values> {
-    let talk = async {
-        let (_, reply) =
-            Connection::open(attributes::NAME, BUFFER, &attributes::query(name, None)).await.map_err(silence_of)?;
-        if is_acknowledgement(&reply) {
-            return Err(Silence::Failed("it has refused the query".to_owned()));
-        }
-        // An attribute that no node has set has no values.
-        Ok(attributes::values_in(&reply).unwrap_or_default())
+/// Has a conversation with the attribute daemon.
+async fn ask_attributes<T>(
+    talk: impl AsyncFnOnce(attributes::AsyncClient) -> Result<T, attributes::Error>,
+) -> Answer<T> {
+    let connected = async { talk(attributes::AsyncClient::connect_with(BUFFER, ANSWER_TIMEOUT).await?).await };
+    let explained = async {
+        connected.await.map_err(|error| match error {
+            attributes::Error::Connection(error) => silence_of(error),
+            other => Silence::Failed(other.to_string()),
+        })
     };
-    ask(Source::Attributes, talk).await
+    ask(Source::Attributes, explained).await
+}
+
+/// Returns the values of a node attribute. One that no node has set has none.
+pub(crate) async fn read_attribute(name: &str) -> Answer<Values> {
+    ask_attributes(async |daemon| daemon.query(name, None).await).await
 }
 
 /// Sets a private attribute of a node. It never reaches the CIB, so it causes no transition.
 pub(crate) async fn write_attribute(name: &str, value: &str, node: &str, is_remote: bool) -> Answer<()> {
-    let update = attributes::update(&[Change {
+    let change = Change {
         task: Some(Task::Update),
         name: Some(name.to_owned()),
         value: Some(value.to_owned()),
@@ -120,11 +122,8 @@ pub(crate) async fn write_attribute(name: &str, value: &str, node: &str, is_remo
         is_private: true,
         is_remote,
         ..Change::default()
-    }]);
-    ask(Source::Attributes, async {
-        Connection::open(attributes::NAME, BUFFER, &update).await.map(drop).map_err(silence_of)
-    })
-    .await
+    };
+    ask_attributes(async |daemon| daemon.update(&[change], None).await).await
 }
 
 /// Returns the fencer's history, the newest first.
