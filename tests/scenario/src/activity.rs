@@ -1,5 +1,4 @@
-//! What is active where, and the rules about that. An action is an interval: a resource counts as active from the beginning of its start
-//! to the end of its stop, and likewise as promoted.
+//! What is active where, and the rules about that. [`Claims`] says when a resource counts as active or promoted.
 
 use crate::{
     agent::{Action, Role},
@@ -8,6 +7,7 @@ use crate::{
     rule::{Rule, Verdict},
 };
 use std::collections::{BTreeMap, BTreeSet};
+use virtual_hosts::claims::Claims;
 
 /// A resource on a host.
 pub(crate) type Place = (Resource, Host);
@@ -15,8 +15,7 @@ pub(crate) type Place = (Resource, Host);
 /// The true state of all resources.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Activity {
-    /// The roles that ended actions have left.
-    roles: BTreeMap<Place, Role>,
+    claims: Claims<Place, Role>,
     /// The actions that have begun and not ended, apart from monitors.
     running: BTreeMap<Place, Action>,
     /// Hosts that are cut off from the disks. What runs there does no harm.
@@ -30,12 +29,12 @@ fn exclusive_role(resource: Resource) -> Role {
 impl Activity {
     /// Returns the roles that ended actions have left.
     pub(crate) fn roles(&self) -> &BTreeMap<Place, Role> {
-        &self.roles
+        self.claims.roles()
     }
 
     /// Returns the role that ended actions have left at a place.
     pub(crate) fn role(&self, place: Place) -> Role {
-        self.roles.get(&place).copied().unwrap_or_default()
+        self.claims.role(place)
     }
 
     /// Returns whether a resource, or a substitute, has at least this role on a host.
@@ -45,11 +44,7 @@ impl Activity {
 
     /// Returns the highest role that a resource may have at a place.
     pub(crate) fn claim(&self, place: Place) -> Role {
-        self.role(place).max(match self.running.get(&place) {
-            Some(Action::Start) => Role::Started,
-            Some(Action::Promote) => Role::Promoted,
-            _ => Role::Stopped,
-        })
+        self.claims.claim(place)
     }
 
     /// Returns whether a resource may have a role at a place that it must have nowhere else.
@@ -64,6 +59,13 @@ impl Activity {
 
     /// Records the beginning of an action, or with `None` its end.
     pub(crate) fn set_running(&mut self, place: Place, action: Option<Action>) {
+        let target = match action {
+            Some(Action::Start) => Role::Started,
+            Some(Action::Promote) => Role::Promoted,
+            _ => Role::Stopped,
+        };
+        self.claims.set_target(place, target);
+
         match action {
             Some(action) => self.running.insert(place, action),
             None => self.running.remove(&place),
@@ -72,10 +74,7 @@ impl Activity {
 
     /// Records the role of a resource on a host.
     pub(crate) fn set_role(&mut self, place: Place, role: Role) {
-        match role {
-            Role::Stopped => self.roles.remove(&place),
-            _ => self.roles.insert(place, role),
-        };
+        self.claims.set_role(place, role);
     }
 
     /// Records whether a host is cut off from the disks.
@@ -88,15 +87,14 @@ impl Activity {
 
     /// Ends everything on a host that has lost its power.
     pub(crate) fn clear(&mut self, host: Host) {
-        self.roles.retain(|(_, own), _| *own != host);
+        self.claims.clear(|(_, own)| own == host);
         self.running.retain(|(_, own), _| *own != host);
     }
 
     /// Checks [`Rule::Once`].
     pub(crate) fn check_once(&self) -> Verdict {
-        let places = self.roles.keys().chain(self.running.keys()).copied();
-        let claims: BTreeSet<Place> =
-            places.filter(|place| self.is_exclusive(*place) && !self.cut_off.contains(&place.1)).collect();
+        let mut claims = self.claims.holders(|(resource, _)| exclusive_role(resource));
+        claims.retain(|(_, host)| !self.cut_off.contains(host));
 
         let mut neighbours = claims.iter().zip(claims.iter().skip(1));
         neighbours.find(|(one, other)| one.0 == other.0).map_or(Ok(()), |(&(resource, one), &(_, other))| {
@@ -145,7 +143,7 @@ impl Activity {
 
     /// Checks [`Rule::Together`] in a calm cluster, whose CIB has `bans`.
     pub(crate) fn check_together(&self, configuration: &Configuration, bans: &BTreeSet<Place>) -> Verdict {
-        for (resource, host) in self.roles.keys().copied() {
+        for (resource, host) in self.roles().keys().copied() {
             let mut needs = configuration.needs().filter(|(_, dependent)| *dependent == resource);
             if let Some(((needed, role), _)) = needs.find(|((needed, role), _)| !self.provides((*needed, host), *role))
             {

@@ -2,6 +2,7 @@
 //! clusters of them with a fence device. The playground and the demo run on them, and so do the system tests.
 #![forbid(unsafe_code)]
 
+pub mod claims;
 pub mod cluster;
 pub mod host;
 pub mod lan;
