@@ -139,6 +139,8 @@ fn start_nodes(setup: Setup) -> Result<Nodes> {
         network: NETWORK,
         corosync_conf: setup.corosync_conf(),
         has_pacemaker: true,
+        remotes: 0,
+        has_quorum_device: false,
     })?;
 
     for (name, script) in SCRIPTS {

@@ -1,6 +1,6 @@
 //! Mounts for a process that has its own mount namespace.
 
-use libc::{MS_BIND, MS_NODEV, MS_NOEXEC, MS_NOSUID, MS_RDONLY, MS_REC, MS_REMOUNT, MS_SLAVE, c_ulong};
+use libc::{MS_BIND, MS_NODEV, MS_NOEXEC, MS_NOSUID, MS_PRIVATE, MS_RDONLY, MS_REC, MS_REMOUNT, MS_SLAVE, c_ulong};
 use nix::{
     errno::Errno,
     sys::statvfs::{FsFlags, statvfs},
@@ -38,6 +38,21 @@ pub fn bind(source: &Path, target: &Path) -> io::Result<()> {
     mount(source, target, "", MS_BIND | MS_REC, "")
 }
 
+/// Makes a directory appear at `target` without the mounts below it, so that what they cover can be reached.
+pub fn bind_alone(source: &Path, target: &Path) -> io::Result<()> {
+    mount(source, target, "", MS_BIND, "")
+}
+
+/// Changes the options of a file system that [`create`] has mounted.
+pub fn change(target: &Path, options: &str) -> io::Result<()> {
+    mount("", target, "", MS_REMOUNT, options)
+}
+
+/// Keeps the host's later mounts from appearing below a mount point.
+pub fn make_private(target: &Path) -> io::Result<()> {
+    mount("", target, "", MS_PRIVATE, "")
+}
+
 /// Mounts a new file system as [`create`] does, but read-only.
 pub fn create_read_only(kind: &str, target: &Path) -> io::Result<()> {
     mount(SOURCE, target, kind, MS_RDONLY, "")
@@ -71,7 +86,8 @@ pub fn enter_root(root: &Path) -> io::Result<()> {
     set_current_dir("/")
 }
 
-fn detach(target: &Path) -> io::Result<()> {
+/// Removes a mount and all below it from this namespace. The kernel releases them after their last use.
+pub fn detach(target: &Path) -> io::Result<()> {
     let path = CString::new(target.as_os_str().as_bytes())?;
     // SAFETY: the path is a C string that outlives the call.
     Errno::result(unsafe { libc::umount2(path.as_ptr(), libc::MNT_DETACH) })?;

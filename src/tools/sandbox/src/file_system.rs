@@ -1,4 +1,4 @@
-//! Decides what the hosts of a sandbox have of this machine's files, and builds a [`View`] for each.
+//! Decides what the hosts of a sandbox have of this machine's files, and builds the [`View`] of which each gets a copy.
 //!
 //! - They can change the machine only in the shared paths. All other changes stay in a host's view, which survives its power loss.
 //! - They see only the file systems that they need, because a view keeps those mounted (see [`crate::mounts`]).
@@ -6,8 +6,11 @@
 
 use crate::{
     Result,
+    ids::Owners,
+    installation::Installation,
     mounts::{MountTable, MountWatch},
     protocol::Job,
+    stores::{self, Stores},
     view::{Selection, View, attach},
 };
 use core_types::paths::{DAEMON_PROGRAMS, OCF_AGENTS, PACEMAKER_FEATURES, SCHEMAS};
@@ -22,19 +25,17 @@ use std::{
     path::{Path, PathBuf},
 };
 use sys_namespaces::mount;
-use virtual_hosts::lan::{DISK, VOLATILE};
+use virtual_hosts::lan::{AGENT_STATE, DISK, VOLATILE};
 
 /// The directory of the scripts, the socket and the nodes' disks. All hosts have the same one.
 pub(crate) const HOME: &str = "/var/lib/systole/sandbox";
 pub(crate) const DISKS: &str = "/var/lib/systole/sandbox/disks";
 const STATE: &str = "/var/lib/systole";
 
-/// Where the views are built. Every machine has this directory, and no view shows it.
+/// Where the server's view is built. Every machine has this directory, and no view shows it.
 const STORE: &str = "/sys";
-/// Limits what all hosts together can write to their views, as a share of the machine's memory.
+/// Limits the size of the nodes' disks and of the copies for `reset`, as a share of the machine's memory.
 const STORE_OPTIONS: &str = "size=25%,mode=755";
-/// Where the server has the hosts' root directories.
-const ROOTS: &str = "/run/roots";
 
 /// The provider of the user's agents.
 const PROVIDER: &str = "sandbox";
@@ -43,12 +44,11 @@ const PROVIDER: &str = "sandbox";
 const KERNEL: [&str; 4] = ["/dev", "/proc", "/run", "/sys"];
 
 /// The state of other cluster software, and of container engines, whose many mounts would each need to be rebuilt.
-const OTHER_STATE: [&str; 8] = [
+const OTHER_STATE: [&str; 7] = [
     "/var/lib/cluster-status",
     "/var/lib/containerd",
     "/var/lib/containers",
     "/var/lib/docker",
-    "/var/lib/heartbeat",
     "/var/lib/kubelet",
     "/var/lib/pcsd",
     "/var/log/pcsd",
@@ -72,7 +72,7 @@ const SYSTEM: [&str; 12] = [
 /// The same, also for all mounts below them. Elsewhere, those may be a real cluster's, such as `/usr/sap` or `/var/lib/mysql`.
 const PROGRAMS: [&str; 5] = ["/usr/bin", "/usr/lib", "/usr/lib64", "/usr/libexec", "/usr/sbin"];
 
-/// All devices that the nodes have. They get no disks, no watchdog and no syslog.
+/// All devices that the nodes have. They get no disks and no watchdog.
 const DEVICES: [&str; 6] = ["/dev/full", "/dev/null", "/dev/random", "/dev/tty", "/dev/urandom", "/dev/zero"];
 const DEVICE_LINKS: [(&str, &str); 5] = [
     ("/dev/fd", "/proc/self/fd"),
@@ -83,8 +83,9 @@ const DEVICE_LINKS: [(&str, &str); 5] = [
 ];
 
 /// The directories that packages create on a node.
-const SKELETON: [&str; 5] = [
+const SKELETON: [&str; 6] = [
     "/etc/corosync/uidgid.d",
+    "/var/lib/heartbeat/trace_ra",
     core_types::paths::BLACKBOXES,
     core_types::paths::CIB,
     core_types::paths::CORES,
@@ -107,6 +108,8 @@ pub(crate) struct FileSystem {
     links: BTreeMap<PathBuf, PathBuf>,
     /// The directory of Pacemaker's daemons, if they are not the system's.
     daemons: Option<PathBuf>,
+    /// The directories that look empty.
+    hidden: Vec<PathBuf>,
 }
 
 impl FileSystem {
@@ -147,65 +150,70 @@ impl FileSystem {
         Ok(FileSystem { shared, needed, writable, logs, ..FileSystem::default() })
     }
 
-    /// Makes this program and those below its prefix appear below `/usr`, and installs OCF agents under their file names. The
-    /// programs that the prefix lacks stay the system's.
-    pub(crate) fn install(&mut self, program: &Path, prefix: &Path, agents: &[PathBuf]) -> io::Result<()> {
-        let sbin = resolve("/usr/sbin");
-        if prefix != Path::new("/usr") {
-            for entry in fs::read_dir(prefix.join("sbin")).into_iter().flatten() {
-                let entry = entry?;
-                self.link(sbin.join(entry.file_name()), &entry.path());
-            }
-
-            let daemons = ["lib/pacemaker", "libexec/pacemaker"].map(|directory| resolve(prefix.join(directory)));
-            self.daemons = daemons.into_iter().find(|directory| directory.join("pacemaker-based").exists());
-            self.needed.extend(self.daemons.clone());
+    /// Makes the programs of an installation appear below `/usr`. Those that it lacks stay the system's.
+    pub(crate) fn install(&mut self, installation: &Installation) {
+        for (path, file) in &installation.programs {
+            self.link(path, file);
         }
+        self.daemons = installation.daemons.as_ref().map(resolve);
+        self.needed.extend(self.daemons.clone());
+        self.hidden = installation.hidden.iter().map(resolve).collect();
 
-        let provider = resolve(Path::new(OCF_AGENTS).join(PROVIDER));
-        for agent in agents {
-            self.link(provider.join(agent.file_name().unwrap_or_default()), agent);
-        }
-        self.link(sbin.join("systole-sandbox"), program);
-        self.links.insert(sbin.join("fence_sandbox"), Path::new(HOME).join("fence"));
-        Ok(())
+        self.link_to_home(Path::new("/usr/sbin/fence_sandbox"), "fence");
+        self.links.insert(resolve("/var/log").join("syslog"), "cluster/syslog".into());
     }
 
-    /// Makes a file of the machine appear at another path, in place of what is there.
-    fn link(&mut self, path: PathBuf, file: &Path) {
-        let file = resolve(file);
-        self.needed.push(file.clone());
+    /// Installs an OCF agent under its file name.
+    pub(crate) fn install_agent(&mut self, agent: &Path) {
+        self.link(&Path::new(OCF_AGENTS).join(PROVIDER).join(agent.file_name().unwrap_or_default()), agent);
+    }
+
+    /// Makes a file of the machine appear at a path, in place of what is there.
+    pub(crate) fn link(&mut self, path: &Path, file: &Path) {
+        let path = resolve_parent(path);
+        let file = self.need(file);
         if file != path {
             self.links.insert(path, file);
         }
     }
 
-    /// Builds a view for each host and one for this process, which must have its own mount namespace. Makes that one the root, and
-    /// releases all other mounts. Returns the hosts' root directories.
-    pub(crate) fn enter(&self, hosts: usize, watch: &mut MountWatch) -> io::Result<Vec<PathBuf>> {
+    /// Makes a file in [`HOME`] appear at a path.
+    pub(crate) fn link_to_home(&mut self, path: &Path, name: &str) {
+        self.links.insert(resolve_parent(path), Path::new(HOME).join(name));
+    }
+
+    /// Lets the hosts see a file of the machine. Returns its path there.
+    pub(crate) fn need(&mut self, file: &Path) -> PathBuf {
+        let file = resolve(file);
+        self.needed.push(file.clone());
+        file
+    }
+
+    /// Builds a view for this process, which must have its own mount namespace. Makes it the root, and releases all other mounts.
+    /// Then gives each host a copy.
+    pub(crate) fn enter(&self, hosts: usize, owners: &Owners, watch: &mut MountWatch) -> io::Result<Stores> {
         let users_mask = umask(Mode::from_bits_truncate(0o022));
         let selection = self.select(watch.table());
         let store = Path::new(STORE);
         mount::follow_host()?;
         mount::create("tmpfs", store, STORE_OPTIONS)?;
-        let home = self.create_home()?;
 
-        let server = self.build(&selection, store.join("server"), &home, watch)?;
-        let roots: Vec<PathBuf> = (0..hosts).map(|host| Path::new(ROOTS).join(host.to_string())).collect();
-        for (host, root) in roots.iter().enumerate() {
-            let view = self.build(&selection, store.join(host.to_string()), &home, watch)?;
-            attach(&view.locate("/"), &server.locate(root))?;
-        }
+        let mut view = View::create(&selection, owners, store.join("server"))?;
+        self.build(&mut view, watch)?;
+        fs::create_dir(view.locate(stores::TEMPLATE))?;
+        mount::bind_alone(&store.join("server"), &view.locate(stores::TEMPLATE))?;
+        attach(&store.join("server/layers"), &view.locate(stores::LAYERS))?;
 
         // The kernel only lets the hosts mount these two if their namespace has them already.
-        let root = server.locate("/");
-        mount::create("proc", &server.locate("/proc"), "")?;
-        mount::create_read_only("sysfs", &server.locate("/sys"))?;
+        let root = view.locate("/");
+        mount::create("proc", &view.locate("/proc"), "")?;
+        mount::create_read_only("sysfs", &view.locate("/sys"))?;
         mount::bind(&root, &root)?;
         mount::enter_root(&root)?;
 
+        let stores = Stores::create(view.into_steps(), hosts);
         umask(users_mask);
-        Ok(roots)
+        stores
     }
 
     fn select(&self, table: &MountTable) -> Selection {
@@ -235,17 +243,10 @@ impl FileSystem {
         Ok(home)
     }
 
-    fn build<'a>(
-        &self,
-        selection: &'a Selection,
-        store: PathBuf,
-        home: &Path,
-        watch: &mut MountWatch,
-    ) -> io::Result<View<'a>> {
-        let mut view = View::create(selection, store)?;
-        self.add_files(&view)?;
+    fn build(&self, view: &mut View<'_>, watch: &mut MountWatch) -> io::Result<()> {
+        self.add_files(view)?;
         view.show_machine(watch)?;
-        add_devices(&view)?;
+        add_devices(view)?;
 
         for directory in SKELETON.into_iter().chain([STATE]) {
             fs::create_dir_all(view.locate_own(directory))?;
@@ -253,18 +254,21 @@ impl FileSystem {
         if let Ok(features) = fs::read(PACEMAKER_FEATURES) {
             fs::write(view.locate_own(PACEMAKER_FEATURES), features)?;
         }
-        attach(home, &view.locate_own(HOME))?;
         for directory in list_own_directories() {
             view.cover(&resolve(directory), Path::new(directory))?;
         }
+        for directory in &self.hidden {
+            view.cover(directory, directory)?;
+        }
 
+        view.share(&self.create_home()?, &resolve(STATE).join("sandbox"))?;
         for path in self.shared.iter().filter(|path| !is_below(path, VOLATILE)) {
-            attach(path, &view.locate(path))?;
+            view.share(path, path)?;
         }
         if let Some(daemons) = &self.daemons {
-            mount::bind(&view.locate(daemons), &view.locate(resolve(DAEMON_PROGRAMS[0])))?;
+            view.alias(daemons, &resolve(DAEMON_PROGRAMS[0]))?;
         }
-        Ok(view)
+        Ok(())
     }
 
     /// Adds the files that replace the machine's, and the directories that a user's overlay could not create later.
@@ -280,39 +284,39 @@ impl FileSystem {
             symlink(file, view.make_room(path)?)?;
         }
 
-        // A user's namespace has only one user and one group.
+        // The daemons run as root, because a user's namespace may have no other id, and the user must own what --logs keeps.
         let etc = resolve("/etc");
         let users = replace_account("/etc/passwd", "hacluster:x:0:0::/var/lib/pacemaker:/usr/sbin/nologin")?;
+        fs::write(view.make_room(&etc.join("shadow"))?, list_without_passwords(&users))?;
         fs::write(view.make_room(&etc.join("passwd"))?, users)?;
         fs::write(view.make_room(&etc.join("group"))?, replace_account("/etc/group", "haclient:x:0:")?)?;
         fs::write(view.make_room(&etc.join("hosts"))?, "")
     }
 }
 
-fn add_devices(view: &View<'_>) -> io::Result<()> {
+fn add_devices(view: &mut View<'_>) -> io::Result<()> {
     // On a writable mount, root could change the owner or the mode of the machine's.
     for device in DEVICES.into_iter().map(Path::new).filter(|device| device.exists()) {
         File::create_new(view.locate(device))?;
-        mount::bind_read_only(device, &view.locate(device))?;
+        view.show_read_only(device)?;
     }
     for (link, target) in DEVICE_LINKS {
         symlink(target, view.locate(link))?;
     }
 
     fs::create_dir(view.locate("/dev/shm"))?;
-    fs::create_dir(view.locate("/dev/pts"))?;
-    mount::create("devpts", &view.locate("/dev/pts"), "newinstance,ptmxmode=666")
+    view.add_terminals(Path::new("/dev/pts"))
 }
 
 /// Returns the directories that begin empty on each host, whatever the machine has in them.
 fn list_own_directories() -> Vec<&'static str> {
     let existing = OTHER_STATE.into_iter().filter(|path| Path::new(path).is_dir());
-    DISK.into_iter().chain([STATE]).chain(existing).collect()
+    DISK.into_iter().chain([AGENT_STATE, STATE]).chain(existing).collect()
 }
 
 /// Returns a directory that each host needs for itself, and that it would lose if this path were shared.
 fn find_conflict(path: &Path) -> Option<PathBuf> {
-    let mut whole = DISK.into_iter().chain([STATE, "/proc", "/sys"]).map(resolve);
+    let mut whole = DISK.into_iter().chain([AGENT_STATE, STATE, "/proc", "/sys"]).map(resolve);
     let provider = format!("{OCF_AGENTS}/{PROVIDER}");
     let mut tops = VOLATILE.into_iter().chain(["/etc/hosts", "/usr/sbin", DAEMON_PROGRAMS[0], &provider]).map(resolve);
 
@@ -343,6 +347,11 @@ fn resolve(path: impl AsRef<Path>) -> PathBuf {
     })
 }
 
+/// Does the same as [`resolve`] for a path that may itself be a symbolic link, which is kept.
+fn resolve_parent(path: &Path) -> PathBuf {
+    resolve(path.parent().unwrap_or(path)).join(path.file_name().unwrap_or_default())
+}
+
 /// Returns whether a path is one of some directories, or below one.
 fn is_below(path: &Path, directories: impl IntoIterator<Item = impl AsRef<Path>>) -> bool {
     directories.into_iter().any(|directory| path.starts_with(directory))
@@ -356,4 +365,9 @@ fn replace_account(path: &str, line: &str) -> io::Result<String> {
 
     let lines: Vec<&str> = old.lines().filter(|other| other.split(':').next() != name).chain([line]).collect();
     Ok(lines.join("\n") + "\n")
+}
+
+/// Returns `/etc/shadow` for the text of `/etc/passwd`. `su` needs it, and a user cannot read the machine's.
+fn list_without_passwords(users: &str) -> String {
+    users.lines().filter_map(|line| line.split_once(':')).flat_map(|(name, _)| [name, ":*:::::::\n"]).collect()
 }

@@ -1,15 +1,24 @@
-//! The virtual hosts of a sandbox or a playground: the cluster's nodes, and a client that also has the fence device.
+//! The virtual hosts of a sandbox or a playground: the cluster's members, its remote nodes, and a client that also has the
+//! fence device and the quorum device.
 //!
 //! This runs in a server with its own mounts, so the absolute paths here are not this machine's.
 
-use crate::{Result, cuts::Cuts, saved_cib};
+use crate::{
+    Result,
+    links::Links,
+    logs::{self, Journal},
+    saved_cib,
+};
+use core_types::paths::REMOTE_KEY;
+use nix::sys::signal::Signal;
 use std::{
     fmt::Write,
-    fs, io,
+    fs::{self, File},
+    io::{self, Write as _},
+    ops::Range,
     path::{Path, PathBuf},
     process::Command,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
-    thread,
     time::Duration,
 };
 use virtual_hosts::{
@@ -19,8 +28,9 @@ use virtual_hosts::{
     },
     host::{Host, Outcome},
     lan::{self, Disk, Lan},
-    network_conditions::PathConditions,
-    waiting::tail,
+    parallel,
+    processes::Process,
+    waiting::{poll, tail},
 };
 
 pub(crate) const SYSTEM_PATH: &str = "/usr/sbin:/usr/bin:/sbin:/bin";
@@ -36,11 +46,8 @@ pub(crate) const TIMEOUT: Duration = Duration::from_secs(240);
 pub(crate) const TOOL_TIMEOUT: u32 = 60;
 const CLUSTER_TIMEOUT: u32 = 240;
 
-/// Stops both daemons. If Corosync lost its power before it has left the ring, the others would wait for the token.
-const SHUT_DOWN: &str = "
-    await_exit() { while pgrep -x -r R,S,D $1; do sleep 0.05; done; }
-    pkill -x pacemakerd; await_exit pacemakerd
-    pkill -x corosync; await_exit corosync";
+/// The time that programs have to exit when their node shuts down.
+const GRACE: Duration = Duration::from_secs(10);
 
 /// The first CIB of a cluster that is configured later. Its nodes start together, so none needs to wait for an existing DC.
 const EMPTY_CIB: &str = include_str!("files/empty.xml");
@@ -54,7 +61,7 @@ pub struct Plan {
     pub disks: PathBuf,
     /// The root directory of each node, and then the client's. Each has `home` and `disks` at the same paths.
     pub roots: Vec<PathBuf>,
-    /// The nodes' names, which must be safe as words of a command.
+    /// The members' names, which must be safe as words of a command.
     pub names: Vec<String>,
     /// The network that `corosync_conf` describes.
     pub network: NetworkSettings,
@@ -62,6 +69,10 @@ pub struct Plan {
     pub corosync_conf: String,
     /// Whether the nodes run more than Corosync.
     pub has_pacemaker: bool,
+    /// The number of remote nodes, whose roots follow those of the members.
+    pub remotes: usize,
+    /// Whether the client runs a quorum device, which `corosync_conf` names.
+    pub has_quorum_device: bool,
 }
 
 /// Running hosts. Dropping them ends their processes, and removes their disks.
@@ -69,13 +80,22 @@ pub struct Plan {
 pub struct Nodes {
     home: &'static Path,
     has_pacemaker: bool,
-    /// The names of all hosts. The client is the last one.
+    has_quorum_device: bool,
+    /// The names of all hosts: the members, the remote nodes, and the client.
     names: Vec<String>,
-    /// What `describe` adds for each node.
+    /// What `describe` adds for each member.
     remarks: Vec<String>,
-    cuts: Mutex<Cuts>,
-    _power: PowerSwitch,
+    links: Mutex<Links>,
+    journal: Journal,
+    /// A file that gets the line `cut nNUMBER` when a node has lost its power.
+    power_report: Mutex<Option<File>>,
+    power: PowerSwitch,
     lan: Arc<Mutex<Lan>>,
+}
+
+/// Returns the name of a remote node.
+pub(crate) fn remote_name(number: usize) -> String {
+    format!("r{}", number + 1)
 }
 
 impl Nodes {
@@ -85,25 +105,31 @@ impl Nodes {
     }
 
     fn create_hosts(plan: Plan) -> io::Result<Nodes> {
-        let Plan { home, mut names, has_pacemaker, .. } = plan;
+        let Plan { home, mut names, has_pacemaker, has_quorum_device, .. } = plan;
         let size = names.len();
+        names.extend((0..plan.remotes).map(remote_name));
+        let outlets = names.len();
         let mut client = "client".to_owned();
         while names.iter().any(|name| name.eq_ignore_ascii_case(&client)) {
             client.push('0');
         }
         names.push(client);
 
-        let lan = Lan::start_confined(plan.roots, &plan.disks)?;
+        let lan = Lan::start_confined(plan.roots, plan.network.links, &plan.disks)?;
         for host in 0..size {
             plan.network.install(lan.host(host)?, &plan.corosync_conf)?;
         }
+        if plan.remotes > 0 {
+            let key = sys_os::uuid()?;
+            (0..outlets).try_for_each(|host| lan.host(host)?.write(REMOTE_KEY, &key))?;
+        }
         let lan = Arc::new(Mutex::new(lan));
-        let power = PowerSwitch::start(&lan, size, size)?;
+        let power = PowerSwitch::start(&lan, outlets, outlets)?;
 
         PowerSwitch::install_agent(home)?;
         install_script(home, "boot", include_str!("files/boot"))?;
         install_script(home, "fence", include_str!("files/fence"))?;
-        fs::write(home.join("nodes"), names[..size].join("\n") + "\n")?;
+        fs::write(home.join("nodes"), names[..outlets].join("\n") + "\n")?;
         fs::write(home.join("switch"), format!("ip={}\nipport={}\n", power.address.ip(), power.address.port()))?;
 
         let mut hosts = "127.0.0.1 localhost\n".to_owned();
@@ -111,18 +137,55 @@ impl Nodes {
             let _ignored = writeln!(hosts, "{} {name}", lan::address(host, 0)); // a `String` accepts all
         }
 
-        let remarks = vec![String::new(); size];
-        let nodes = Nodes { home, has_pacemaker, names, remarks, cuts: Mutex::default(), _power: power, lan };
-        for host in 0..=size {
+        let nodes = Nodes {
+            home,
+            has_pacemaker,
+            has_quorum_device,
+            names,
+            remarks: vec![String::new(); size],
+            links: Mutex::new(Links::new(plan.network.links)),
+            journal: Journal::create(&plan.disks.join("faults.log"))?,
+            power_report: Mutex::default(),
+            power,
+            lan,
+        };
+        for host in 0..=outlets {
             nodes.lan().host(host)?.write("/etc/hosts", &hosts)?;
         }
         Ok(nodes)
     }
 
-    /// Starts the daemons with a CIB or an empty one, and waits until every node has joined the cluster.
+    /// Starts the daemons with a CIB or an empty one, and waits until every member has joined the cluster.
     pub fn start(&self, cib: Option<&str>) -> Result<()> {
-        self.boot_all(self.names.len(), "host")?;
-        self.boot_all(self.size(), "corosync")?;
+        self.prepare_hosts()?;
+        self.start_daemons(cib)
+    }
+
+    /// Makes new hosts ready for programs.
+    pub(crate) fn prepare_hosts(&self) -> Result<()> {
+        self.boot_all(0..self.names.len(), "host")
+    }
+
+    /// Cuts the power of all nodes, calls `change`, and boots them without their daemons.
+    pub(crate) fn power_cycle(&self, change: impl FnOnce() -> io::Result<()>) -> Result<()> {
+        self.all().for_each(|node| self.lan().power_off(node));
+        self.heal();
+        change().map_err(|error| format!("can't restore the nodes' files: {error}"))?;
+
+        self.lan().power_on_all(self.all(), Disk::Kept).map_err(|error| format!("the nodes do not boot: {error}"))?;
+        self.boot_all(self.all(), "host")
+    }
+
+    /// Does the second half of [`Nodes::start`].
+    pub(crate) fn start_daemons(&self, cib: Option<&str>) -> Result<()> {
+        let members = 0..self.size();
+        self.boot_all(members.clone(), "corosync")?;
+        if self.has_quorum_device {
+            // It would refuse the nodes until it has noticed the end of their former connections.
+            self.terminate(self.client(), GRACE, |process| process.is_named("corosync-qnetd"))?;
+            self.boot(self.client(), "qnetd")?;
+            self.boot_all(members.clone(), "qdevice")?;
+        }
 
         // The first DC would fence a node that is not in the ring yet.
         self.await_rings(TIMEOUT).map_err(|reason| self.with_logs(&reason))?;
@@ -138,7 +201,8 @@ impl Nodes {
             let path = self.lan().disk(host, "/var/lib/pacemaker/cib/cib.xml");
             fs::write(&path, &first).map_err(|error| format!("{}: {error}", path.display()))?;
         }
-        self.boot_all(self.size(), "pacemaker")?;
+        self.boot_all(self.remotes(), "remote")?;
+        self.boot_all(members, "pacemaker")?;
         self.await_joins(TIMEOUT).map_err(|reason| self.with_logs(&reason))?;
 
         // A node that boots later must look for the DC as long as a real one does.
@@ -155,12 +219,9 @@ impl Nodes {
         format!("the cluster did not form: {reason}\n{}", logs.concat())
     }
 
-    /// Runs a step of the boot script on the first `count` hosts at once.
-    fn boot_all(&self, count: usize, step: &str) -> Result<()> {
-        thread::scope(|scope| {
-            let threads: Vec<_> = (0..count).map(|host| scope.spawn(move || self.boot(host, step))).collect();
-            threads.into_iter().try_for_each(|thread| thread.join().expect("booting does not panic"))
-        })
+    /// Runs a step of the boot script on several hosts at once.
+    fn boot_all(&self, hosts: Range<usize>, step: &str) -> Result<()> {
+        parallel::try_map(hosts, |host| self.boot(host, step)).map(drop)
     }
 
     fn boot(&self, host: usize, step: &str) -> Result<()> {
@@ -180,14 +241,28 @@ impl Nodes {
         self.run(0, TOOL_TIMEOUT, &script).map(drop)
     }
 
-    /// Returns the number of the cluster's nodes.
+    /// Returns the number of the cluster's members.
     pub(crate) fn size(&self) -> usize {
         self.remarks.len()
     }
 
-    /// Returns the names of the cluster's nodes.
+    /// Returns the numbers of the remote nodes.
+    pub(crate) fn remotes(&self) -> Range<usize> {
+        self.size()..self.client()
+    }
+
+    /// Returns the numbers of the members and the remote nodes.
+    pub(crate) fn all(&self) -> Range<usize> {
+        0..self.client()
+    }
+
+    pub(crate) fn client(&self) -> usize {
+        self.names.len() - 1
+    }
+
+    /// Returns the names of all hosts.
     pub(crate) fn names(&self) -> &[String] {
-        &self.names[..self.size()]
+        &self.names
     }
 
     pub(crate) fn has_pacemaker(&self) -> bool {
@@ -199,8 +274,30 @@ impl Nodes {
         self.lan.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn cuts(&self) -> MutexGuard<'_, Cuts> {
-        self.cuts.lock().unwrap_or_else(PoisonError::into_inner)
+    /// Locks the faults of the network. Lock them before the network itself.
+    pub(crate) fn links(&self) -> MutexGuard<'_, Links> {
+        self.links.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn journal(&self) -> &Journal {
+        &self.journal
+    }
+
+    /// Returns the logs of these hosts, with all faults and fencings among them, in the order of time.
+    pub(crate) fn logs(&self, hosts: &[usize]) -> String {
+        let disks = hosts.iter().map(|host| (self.names[*host].as_str(), self.lan().disk(*host, "")));
+        let name =
+            |outlet: &str| self.all().find(|node| lan::host_name(*node) == outlet).map_or("", |at| &self.names[at]);
+        let fencings =
+            self.power.power_cuts().into_iter().map(|cut| (cut.at, format!("{} is fenced", name(&cut.host))));
+        logs::merge(disks, &self.journal, fencings)
+    }
+
+    /// Writes the line `cut nNUMBER` to a file whenever a node has lost its power, before its fencing counts as done.
+    pub(crate) fn report_power_cuts(&self, file: File) -> io::Result<()> {
+        self.power.report_to(file.try_clone()?);
+        *self.power_report.lock().unwrap_or_else(PoisonError::into_inner) = Some(file);
+        Ok(())
     }
 
     pub(crate) fn has_power(&self, host: usize) -> bool {
@@ -212,16 +309,26 @@ impl Nodes {
         find(&self.names, name)
     }
 
-    fn find_node(&self, name: &str) -> Result<usize> {
-        find(self.names(), name)
+    /// Returns the number of a member or a remote node.
+    pub(crate) fn find_node(&self, name: &str) -> Result<usize> {
+        find(&self.names[self.all()], name)
     }
 
     /// Returns a command that runs on a host. Fails if that has no power.
     pub fn command(&self, host: usize, program: &str) -> Result<Command> {
+        self.host(host).map(|running| running.command(program))
+    }
+
+    /// Returns a host that has power.
+    fn host(&self, host: usize) -> Result<Host> {
         match self.lan().host(host) {
-            Ok(running) if running.is_alive() => Ok(running.command(program)),
+            Ok(running) if running.is_alive() => Ok(running.view()),
             _ => Err(format!("{0} is off; boot it with: on {0}", self.names[host])),
         }
+    }
+
+    pub(crate) fn processes(&self, host: usize) -> Result<Vec<Process>> {
+        self.host(host)?.processes().map_err(|error| format!("the processes of {}: {error}", self.names[host]))
     }
 
     /// Runs a script on a host, and returns its output.
@@ -244,11 +351,23 @@ impl Nodes {
         let script =
             if self.has_pacemaker { "crm_mon --one-shot --inactive" } else { "corosync-quorumtool -s || [ $? = 2 ]" };
 
-        let mut outcome = Err("all nodes are off".to_owned());
-        for host in (0..self.size()).filter(|host| self.has_power(*host)) {
+        self.ask(script)
+    }
+
+    /// Runs a script on one member after another until it succeeds, and returns its output. Leaves out those that are paused.
+    pub(crate) fn ask(&self, script: &str) -> Result<String> {
+        let mut outcome = Err("all nodes are off or paused".to_owned());
+        for host in (0..self.size()).filter(|host| self.is_awake(*host)) {
             outcome = outcome.or_else(|_| self.run(host, TOOL_TIMEOUT, script));
         }
         outcome
+    }
+
+    /// Returns whether a node has power, and the daemon that keeps it in the cluster is not paused.
+    pub(crate) fn is_awake(&self, node: usize) -> bool {
+        let daemon = if node < self.size() { "corosync" } else { "pacemaker-remoted" };
+        let is_paused = |process: &Process| process.is_named(daemon) && process.is_stopped();
+        self.processes(node).is_ok_and(|processes| !processes.iter().any(is_paused))
     }
 
     /// Sets the text that ends a node's line in the table of hosts.
@@ -267,51 +386,97 @@ impl Nodes {
         self.names.iter().enumerate().map(row).collect()
     }
 
-    pub(crate) fn power_on(&self, name: &str) -> Result<()> {
-        let host = self.find_node(name)?;
-        if self.has_power(host) {
+    pub(crate) fn power_on(&self, node: usize) -> Result<()> {
+        let name = &self.names[node];
+        if self.has_power(node) {
             return Err(format!("{name} is already on"));
         }
-        self.lan().power_on(host, Disk::Kept).map_err(|error| format!("{name} does not boot: {error}"))?;
+        self.lan().power_on(node, Disk::Kept).map_err(|error| format!("{name} does not boot: {error}"))?;
+        self.boot(node, "host")?;
 
-        self.boot(host, "host")?;
-        self.boot(host, "corosync")?;
-        if self.has_pacemaker { self.boot(host, "pacemaker") } else { Ok(()) }
+        if self.remotes().contains(&node) {
+            self.boot(node, "remote")?;
+
+            // The cluster has given up on the connection. If no member runs, the next one connects by itself.
+            let _ignored = self.ask(&format!("crm_resource --cleanup --resource {name}"));
+            return Ok(());
+        }
+
+        self.boot(node, "corosync")?;
+        if self.has_quorum_device {
+            self.boot(node, "qdevice-later")?;
+        }
+        if self.has_pacemaker { self.boot(node, "pacemaker") } else { Ok(()) }
     }
 
     /// Removes all network faults.
     pub(crate) fn heal(&self) {
-        *self.cuts() = Cuts::default();
-        self.lan().heal_all();
+        self.links().heal(&self.lan());
     }
 
-    pub(crate) fn power_off(&self, name: &str) -> Result<()> {
-        self.find_node(name).map(|host| self.lan().power_off(host))
+    pub(crate) fn power_off(&self, node: usize) {
+        self.lan().power_off(node);
+        if let Some(file) = &mut *self.power_report.lock().unwrap_or_else(PoisonError::into_inner) {
+            let _ignored = file.write_all(format!("cut {}\n", lan::host_name(node)).as_bytes()); // its reader then fails
+        }
     }
 
-    pub(crate) fn shut_down(&self, name: &str) -> Result<()> {
-        self.run(self.find_node(name)?, CLUSTER_TIMEOUT, SHUT_DOWN)?;
-        self.power_off(name)
-    }
+    /// Ends a node's programs in the order of an init system, and then cuts its power.
+    pub(crate) fn shut_down(&self, node: usize) -> Result<()> {
+        let timeout = Duration::from_secs(CLUSTER_TIMEOUT.into());
+        let end_daemons = |names: &[&str]| {
+            let has_ended = self.terminate(node, timeout, |process| names.iter().any(|name| process.is_named(name)))?;
+            if has_ended {
+                return Ok(());
+            }
+            Err(format!("{} on {} has not exited after {CLUSTER_TIMEOUT} s; see `logs`", names[0], self.names[node]))
+        };
 
-    /// Sets both directions between a host and its `peers`, or all other hosts if none is named.
-    pub(crate) fn set_links(&self, name: &str, peers: &[&str], conditions: PathConditions) -> Result<()> {
-        let host = self.find_host(name)?;
-        let mut peers = peers.iter().map(|peer| self.find_host(peer)).collect::<Result<Vec<_>>>()?;
-        if peers.contains(&host) {
-            return Err(format!("{name} has no link to itself; name another peer"));
-        }
-        if peers.is_empty() {
-            peers.extend((0..self.names.len()).filter(|peer| *peer != host));
-        }
+        self.resume(node)?;
+        end_daemons(&["pacemakerd", "pacemaker-remoted"])?;
+        self.terminate(node, GRACE, |process| !process.is_named("corosync"))?;
 
-        for peer in peers {
-            self.cuts().set(host, peer, conditions.is_cut());
-            let lan = self.lan();
-            lan.set_path(0, host, peer, conditions);
-            lan.set_path(0, peer, host, conditions);
-        }
+        // If Corosync lost its power before it has left the ring, the others would wait for the token.
+        end_daemons(&["corosync"])?;
+        self.power_off(node);
         Ok(())
+    }
+
+    /// Sends SIGTERM to some of a host's processes. Returns whether they have exited in time.
+    fn terminate(&self, host: usize, timeout: Duration, is_chosen: impl Fn(&Process) -> bool) -> Result<bool> {
+        let mut chosen = self.processes(host)?;
+        chosen.retain(is_chosen);
+        chosen.iter().for_each(|process| process.signal(Signal::SIGTERM));
+        Ok(poll(timeout, || (!chosen.iter().any(Process::is_alive)).then_some(())).is_some())
+    }
+
+    /// Stops all processes of a node, or those of one program. The names of Pacemaker's daemons need no prefix.
+    pub(crate) fn pause(&self, node: usize, program: Option<&str>) -> Result<()> {
+        let is_chosen = |process: &Process| {
+            program.is_none_or(|name| process.is_named(name) || process.is_named(&format!("pacemaker-{name}")))
+        };
+
+        // A process may fork before it gets the signal.
+        let stop_all = || {
+            let mut chosen = self.processes(node)?;
+            chosen.retain(is_chosen);
+            if let (Some(name), true) = (program, chosen.is_empty()) {
+                return Err(format!(
+                    "{} runs no `{name}`; name a program such as corosync or controld",
+                    self.names[node]
+                ));
+            }
+            chosen.retain(|process| !process.is_stopped());
+            chosen.iter().for_each(|process| process.signal(Signal::SIGSTOP));
+            Ok(chosen.is_empty().then_some(()))
+        };
+
+        // One that a debugger holds, or whose child was stopped in vfork(2), never looks stopped.
+        poll(Duration::from_secs(1), || stop_all().transpose()).unwrap_or(Ok(()))
+    }
+
+    pub(crate) fn resume(&self, node: usize) -> Result<()> {
+        self.host(node)?.resume().map_err(|error| format!("the processes of {}: {error}", self.names[node]))
     }
 }
 

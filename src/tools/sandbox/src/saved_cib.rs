@@ -26,14 +26,18 @@ const PACKED: [(&[u8], usize, &[&str]); 4] = [
 
 /// Reads a file with a CIB or its `configuration`, which may be packed. Returns a whole CIB.
 pub fn read(path: &Path) -> Result<Document> {
-    let mut content = File::open(path).and_then(read_limited).map_err(|error| error.to_string())?;
+    parse(unpack(File::open(path).map_err(|error| error.to_string())?)?)
+}
+
+/// Returns the XML in a file that may be packed.
+pub(crate) fn unpack(file: impl Read) -> Result<Vec<u8>> {
+    let mut content = read_limited(file).map_err(|error| error.to_string())?;
     for (signature, offset, command) in PACKED {
         if content.get(offset..).is_some_and(|rest| rest.starts_with(signature)) {
             content = filter(command, &content).map_err(|reason| format!("it can't be unpacked: {reason}"))?;
         }
     }
-
-    parse(content)
+    Ok(content)
 }
 
 fn read_limited(source: impl Read) -> io::Result<Vec<u8>> {
@@ -63,7 +67,7 @@ pub fn filter(words: &[&str], input: &[u8]) -> Result<Vec<u8>> {
 
 /// Parses a CIB or its `configuration`. Of the root's attributes only the schema stays: the others describe the cluster that wrote
 /// the file, or open ports.
-fn parse(content: Vec<u8>) -> Result<Document> {
+pub(crate) fn parse(content: Vec<u8>) -> Result<Document> {
     if content.trim_ascii().is_empty() {
         return Err(format!("the file is empty; {ADVICE}"));
     }

@@ -5,72 +5,118 @@
 
 use crate::{
     Result,
-    cuts::Expectation,
+    links::Expectation,
     nodes::{Nodes, TOOL_TIMEOUT},
 };
 use core_cib_model::status::{Join, NodeState};
 use core_xml::{Document, Limits};
 use std::{collections::BTreeSet, time::Duration};
-use virtual_hosts::waiting::poll;
+use virtual_hosts::{parallel, waiting::poll};
 
-/// The sockets that show that a node runs Corosync and Pacemaker.
+/// The sockets that show that a node runs Corosync, Pacemaker, and the executor of a remote node.
 const COROSYNC: &str = "quorum";
 const PACEMAKER: &str = "pacemakerd";
+const REMOTE: &str = "lrmd";
 
 impl Nodes {
     /// Waits until each node's ring has the nodes that it can reach.
     pub(crate) fn await_rings(&self, timeout: Duration) -> Result<()> {
-        retry(timeout, || self.check_views(COROSYNC, "ring", |node| self.ring_of(node)))
+        self.retry(timeout, || self.check_rings())
     }
 
     /// Waits until each node's CIB shows the nodes that it can reach as joined.
     pub(crate) fn await_joins(&self, timeout: Duration) -> Result<()> {
-        retry(timeout, || self.check_views(PACEMAKER, "CIB", |node| self.joined_in_cib(node)))
+        self.retry(timeout, || self.check_joins())
     }
 
-    /// Waits for both of these, and until no partition has an action to run.
+    /// Waits until [`Nodes::check_idle`] passes.
     pub(crate) fn await_idle(&self, timeout: Duration) -> Result<()> {
-        let check_all_views = || {
-            self.check_views(COROSYNC, "ring", |node| self.ring_of(node))?;
-            self.check_views(PACEMAKER, "CIB", |node| self.joined_in_cib(node))
-        };
-        let check = || {
-            check_all_views()?;
-            let running = self.running(PACEMAKER);
-            for node in &running {
-                self.run(*node, TOOL_TIMEOUT, "crm_resource --wait --timeout=2s")?;
-            }
-
-            // One of the actions may have been a fencing.
-            if running == self.running(PACEMAKER) { Ok(()) } else { Err("a node has just gone".to_owned()) }
-        };
-        retry(timeout, check).map_err(|reason| format!("the cluster is not idle: {reason}"))
+        self.retry(timeout, || self.check_idle()).map_err(|reason| format!("the cluster is not idle: {reason}"))
     }
 
-    /// Returns the nodes on which a daemon listens on this socket.
+    /// Fails unless all views are right, and no partition has an action to run.
+    pub(crate) fn check_idle(&self) -> Result<()> {
+        self.check_rings()?;
+        if !self.has_pacemaker() {
+            return Ok(());
+        }
+
+        self.check_joins()?;
+        let running = self.running(PACEMAKER);
+        parallel::try_map(&running, |node| self.run(*node, TOOL_TIMEOUT, "crm_resource --wait --timeout=2s"))?;
+
+        // One of the actions may have been a fencing.
+        if running == self.running(PACEMAKER) { Ok(()) } else { Err("a node has just gone".to_owned()) }
+    }
+
+    /// Repeats a check until it passes. After the timeout, returns its last error. Fails at once if there is no cluster to wait for.
+    pub(crate) fn retry(&self, timeout: Duration, check: impl Fn() -> Result<()>) -> Result<()> {
+        let mut last = String::new();
+        let attempt = || {
+            if !(0..self.size()).any(|node| self.has_power(node)) {
+                return Some(Err("all nodes are off; boot one with `on NODE`, or see `logs` for the cause".to_owned()));
+            }
+            check().map_err(|reason| last = reason).ok().map(Ok)
+        };
+        poll(timeout, attempt).unwrap_or_else(|| Err(format!("after {} s, {last}", timeout.as_secs())))
+    }
+
+    /// Returns whether a node runs all its daemons, as far as their sockets show.
+    pub(crate) fn has_daemons(&self, node: usize) -> bool {
+        if self.remotes().contains(&node) {
+            return self.is_listening(node, REMOTE);
+        }
+        self.is_listening(node, COROSYNC) && (!self.has_pacemaker() || self.is_listening(node, PACEMAKER))
+    }
+
+    fn is_listening(&self, node: usize, socket: &str) -> bool {
+        let sockets = self.lan().host(node).and_then(|host| host.listening()).unwrap_or_default();
+        sockets.iter().any(|name| name == socket) && self.is_awake(node)
+    }
+
+    /// Returns the members on which a daemon listens on this socket.
     fn running(&self, socket: &str) -> BTreeSet<usize> {
-        let lan = self.lan();
-        let sockets = |node: usize| lan.host(node).and_then(|host| host.listening()).unwrap_or_default();
-        (0..self.size()).filter(|node| sockets(*node).iter().any(|name| name == socket)).collect()
+        (0..self.size()).filter(|node| self.is_listening(*node, socket)).collect()
+    }
+
+    fn check_rings(&self) -> Result<()> {
+        self.check_views(COROSYNC, "ring", |node| self.ring_of(node))
+    }
+
+    pub(crate) fn check_joins(&self) -> Result<()> {
+        self.check_views(PACEMAKER, "CIB", |node| self.joined_in_cib(node))
     }
 
     /// Fails unless each node that runs a daemon sees the others that run it and that it can reach.
-    fn check_views(&self, socket: &str, what: &str, view: impl Fn(usize) -> Result<BTreeSet<usize>>) -> Result<()> {
-        let in_rings = self.running(COROSYNC);
+    fn check_views(
+        &self,
+        socket: &str,
+        what: &str,
+        view: impl Fn(usize) -> Result<BTreeSet<usize>> + Sync,
+    ) -> Result<()> {
         let running = self.running(socket);
+        if running.is_empty() {
+            return Err(format!("no node has a {what}: their daemons are paused or have exited"));
+        }
+        let in_rings = if socket == COROSYNC { running.clone() } else { self.running(COROSYNC) };
         let names =
             |nodes: &BTreeSet<usize>| nodes.iter().map(|node| &*self.names()[*node]).collect::<Vec<_>>().join(" ");
 
-        for node in running.iter().copied() {
-            let Expectation { required, allowed } = self.cuts().expect(node, &in_rings);
+        let check = |node: usize| {
+            let Expectation { required, allowed } = self.links().expect(node, &in_rings);
             let required = &required & &running;
             let seen = view(node)?;
-            if !seen.is_superset(&required) || !seen.is_subset(&(&allowed & &running)) {
-                let name = &self.names()[node];
-                return Err(format!("the {what} of {name} has [{}] instead of [{}]", names(&seen), names(&required)));
+            if seen.is_superset(&required) && seen.is_subset(&(&allowed & &running)) {
+                return Ok(());
             }
-        }
-        Ok(())
+            Err(format!(
+                "the {what} of {} has [{}] instead of [{}]",
+                self.names()[node],
+                names(&seen),
+                names(&required)
+            ))
+        };
+        parallel::try_map(running.iter().copied(), check).map(drop)
     }
 
     fn ring_of(&self, node: usize) -> Result<BTreeSet<usize>> {
@@ -80,19 +126,24 @@ impl Nodes {
         Ok(ids.filter_map(|id| id.checked_sub(1)).filter(|member| *member < self.size()).collect())
     }
 
+    /// Returns the members that have joined according to a node's CIB. Fails if that still counts on a lost remote node.
     fn joined_in_cib(&self, node: usize) -> Result<BTreeSet<usize>> {
         let text = self.run(node, TOOL_TIMEOUT, "cibadmin --query --local")?;
         let cib = Document::parse(&text, Limits::default()).map_err(|error| error.to_string())?;
 
+        // Without quorum, nothing changes for a remote node.
+        let has_quorum = cib.attribute(cib.root(), "have-quorum") == Some("1");
+        for remote in self.remotes().filter(|_| has_quorum) {
+            let name = &self.names()[remote];
+            let is_cut_off = (0..self.size()).all(|member| self.links().is_cut(member, remote));
+            let is_online = NodeState::find(&cib, name).and_then(NodeState::is_member) == Some(true);
+            if is_online && (is_cut_off || !self.has_daemons(remote)) {
+                return Err(format!("the CIB of {} still has {name}", self.names()[node]));
+            }
+        }
+
         let has_joined = |state: &NodeState<'_>| state.is_online() == Some(true) && state.join() == Some(Join::Member);
         let names = NodeState::all_in(&cib).filter(has_joined).filter_map(NodeState::name);
-        Ok(names.filter_map(|name| self.names().iter().position(|known| known == name)).collect())
+        Ok(names.filter_map(|name| self.names()[..self.size()].iter().position(|known| known == name)).collect())
     }
-}
-
-/// Repeats a check until it passes. After the timeout, returns its last error.
-fn retry(timeout: Duration, check: impl Fn() -> Result<()>) -> Result<()> {
-    let mut last = String::new();
-    poll(timeout, || check().map_err(|reason| last = reason).ok())
-        .ok_or_else(|| format!("after {} s, {last}", timeout.as_secs()))
 }

@@ -1,4 +1,4 @@
-//! One host's copy-on-write view of this machine's files. [`crate::file_system`] decides what it shows.
+//! A copy-on-write view of this machine's files. [`crate::file_system`] decides what it shows.
 //!
 //! A view begins as a tree in memory, to which the caller adds its own files. [`View::show_machine`] then mounts overlays on it, with
 //! the tree as their upper layer. An overlay also cuts off the sockets, FIFOs and devices in its lower layer, which a read-only mount
@@ -6,9 +6,14 @@
 //!
 //! In a user namespace, the kernel refuses a lower layer that has mounts below it. Such a directory is rebuilt entry by entry.
 //!
+//! Only the server's view is built here. It records its mounts as [`Step`]s, with which [`crate::stores`] gives each host a copy.
+//!
 //! This runs while the machine's root is still there. So all paths must be free of symbolic links, which could lead out of the tree.
 
-use crate::mounts::{MountTable, MountWatch};
+use crate::{
+    ids::Owners,
+    mounts::{MountTable, MountWatch},
+};
 use nix::{
     fcntl::{OFlag, open},
     sys::stat::Mode,
@@ -17,10 +22,10 @@ use nix::{
 use std::{
     collections::BTreeSet,
     fs::{self, File, Metadata},
-    io,
+    io, mem,
     os::{
         fd::AsRawFd,
-        unix::fs::{MetadataExt, chown, symlink},
+        unix::fs::{chown, symlink},
     },
     path::{Path, PathBuf},
 };
@@ -33,6 +38,9 @@ const COPY_MAX: u64 = 64 << 10;
 const SERVICE_DIRECTORIES: [&str; 5] = ["/etc", "/opt", "/srv", "/usr/local", "/var"];
 /// Maximum depth of these, as of `/var/lib/redis`.
 const SERVICE_DEPTH_MAX: usize = 3;
+
+/// Where services log. The directories in it begin empty, because a service must be able to write to their files.
+const LOGS: &str = "/var/log";
 
 /// The directories without which no node runs.
 const ESSENTIAL: [&str; 6] = ["/bin", "/etc", "/lib", "/lib64", "/sbin", "/usr"];
@@ -72,23 +80,44 @@ impl Selection {
     }
 }
 
+/// A mount of a view, on the path `place`.
+#[derive(Debug)]
+pub(crate) enum Step {
+    /// An overlay on the lower layer with this number.
+    Overlay { place: PathBuf, layer: usize },
+    /// The view's own directory of this name.
+    Own { place: PathBuf, name: PathBuf },
+    /// Another directory of the same view.
+    Alias { place: PathBuf, source: PathBuf },
+    /// What all views have in common there.
+    Common { place: PathBuf },
+    /// The view's pseudo-terminals.
+    Terminals { place: PathBuf },
+}
+
 /// A view that is being built.
 #[derive(Debug)]
 pub(crate) struct View<'a> {
     selection: &'a Selection,
     /// The directory in memory that has all of the view.
     store: PathBuf,
-    /// The number of overlays so far.
-    overlays: usize,
-    /// The directories in overlays that the user may not enter.
+    owners: &'a Owners,
+    steps: Vec<Step>,
+    /// The directories in overlays that begin empty, such as those that the user may not enter.
     closed: Vec<PathBuf>,
 }
 
-impl View<'_> {
-    /// Creates an empty view in a new directory.
-    pub(crate) fn create(selection: &Selection, store: PathBuf) -> io::Result<View<'_>> {
+impl<'a> View<'a> {
+    /// Creates an empty view in a new directory. Its files will be in `root` and `own` there, and its lower layers in `layers`.
+    pub(crate) fn create(selection: &'a Selection, owners: &'a Owners, store: PathBuf) -> io::Result<View<'a>> {
         fs::create_dir_all(store.join("root"))?;
-        Ok(View { selection, store, overlays: 0, closed: Vec::new() })
+        fs::create_dir(store.join("layers"))?;
+        Ok(View { selection, store, owners, steps: Vec::new(), closed: Vec::new() })
+    }
+
+    /// Returns the mounts in their order.
+    pub(crate) fn into_steps(self) -> Vec<Step> {
+        self.steps
     }
 
     /// Returns where a path of the view is now.
@@ -115,7 +144,7 @@ impl View<'_> {
             && let Ok(original) = directory.symlink_metadata()
             && original.is_dir()
         {
-            copy_attributes(&original, &target)?;
+            self.copy_attributes(directory, &original, &target)?;
         }
         Ok(())
     }
@@ -129,14 +158,49 @@ impl View<'_> {
     /// Shows the machine's files beside those that were added. After this, only mounts may be added.
     pub(crate) fn show_machine(&mut self, watch: &mut MountWatch) -> io::Result<()> {
         self.rebuild(Path::new("/"), watch)?;
-        self.closed.iter().try_for_each(|directory| self.cover(directory, directory))
+        for directory in mem::take(&mut self.closed) {
+            let own = self.locate_own(&directory);
+            fs::create_dir_all(&own)?;
+            if let Ok(original) = directory.symlink_metadata() {
+                self.copy_attributes(&directory, &original, &own)?;
+            }
+            self.cover(&directory, &directory)?;
+        }
+        Ok(())
     }
 
     /// Covers a directory with the view's own one of this name, which begins empty.
-    pub(crate) fn cover(&self, directory: &Path, name: &Path) -> io::Result<()> {
+    pub(crate) fn cover(&mut self, directory: &Path, name: &Path) -> io::Result<()> {
         let own = self.locate_own(name);
         fs::create_dir_all(&own)?;
+        self.steps.push(Step::Own { place: directory.to_owned(), name: name.to_owned() });
         attach(&own, &self.locate(directory))
+    }
+
+    /// Shows a file or a directory that all hosts can change.
+    pub(crate) fn share(&mut self, source: &Path, place: &Path) -> io::Result<()> {
+        self.steps.push(Step::Common { place: place.to_owned() });
+        attach(source, &self.locate(place))
+    }
+
+    /// Shows a path of the machine as it is, but read-only. The view must have its mount point.
+    pub(crate) fn show_read_only(&mut self, path: &Path) -> io::Result<()> {
+        mount::bind_read_only(path, &self.locate(path))?;
+        self.steps.push(Step::Common { place: path.to_owned() });
+        Ok(())
+    }
+
+    /// Shows a directory of the view at a second place.
+    pub(crate) fn alias(&mut self, source: &Path, place: &Path) -> io::Result<()> {
+        self.steps.push(Step::Alias { place: place.to_owned(), source: source.to_owned() });
+        mount::bind(&self.locate(source), &self.locate(place))
+    }
+
+    /// Creates a directory with pseudo-terminals.
+    pub(crate) fn add_terminals(&mut self, place: &Path) -> io::Result<()> {
+        fs::create_dir(self.locate(place))?;
+        self.steps.push(Step::Terminals { place: place.to_owned() });
+        mount_terminals(&self.locate(place))
     }
 
     fn show_directory(&mut self, directory: &Path, watch: &mut MountWatch) -> io::Result<()> {
@@ -152,18 +216,21 @@ impl View<'_> {
         }
 
         self.add_service_directories(directory)?;
-        if self.mount_overlay(directory).is_ok() {
+        let target = self.locate(directory);
+        let layer = self.steps.len();
+        let work = self.store.join(format!("work{layer}"));
+        if mount_overlay(directory, &target, &work, &target).is_ok() {
             watch.hold(directory);
-            return Ok(());
+            self.steps.push(Step::Overlay { place: directory.to_owned(), layer });
+            return self.keep_layer(directory, layer);
         }
 
         // Some file systems cannot be a lower layer, such as FAT or a stack of two overlays. Only the system is then shown as it is,
         // because it has no sockets.
-        let target = self.locate(directory);
         if fs::read_dir(&target)?.next().is_some() {
             self.rebuild(directory, watch)
         } else if ESSENTIAL.iter().any(|system| directory.starts_with(system)) {
-            mount::bind_read_only(directory, &target)
+            self.show_read_only(directory)
         } else {
             Ok(())
         }
@@ -187,7 +254,7 @@ impl View<'_> {
             }
 
             self.add_directory(&path)?;
-            if can_enter(&path) {
+            if can_enter(&path) && directory != Path::new(LOGS) {
                 self.add_service_directories(&path)?;
             } else {
                 self.closed.push(path);
@@ -196,19 +263,12 @@ impl View<'_> {
         Ok(())
     }
 
-    fn mount_overlay(&mut self, directory: &Path) -> io::Result<()> {
-        self.overlays += 1;
-        let work = self.store.join(format!("work{}", self.overlays));
-        fs::create_dir(&work)?;
-
-        // A descriptor's path needs no escaping.
-        let target = self.locate(directory);
-        let flags = OFlag::O_PATH | OFlag::O_DIRECTORY | OFlag::O_CLOEXEC;
-        let lower = open(directory, flags, Mode::empty())?;
-        let upper = open(&target, flags, Mode::empty())?;
-        let layers =
-            format!("lowerdir=/proc/self/fd/{},upperdir=/proc/self/fd/{}", lower.as_raw_fd(), upper.as_raw_fd());
-        mount::create("overlay", &target, &format!("{layers},workdir={},userxattr", work.display()))
+    /// Keeps a lower layer within reach for the time after the machine's root has been released.
+    fn keep_layer(&self, directory: &Path, layer: usize) -> io::Result<()> {
+        let kept = self.store.join(format!("layers/{layer}"));
+        fs::create_dir(&kept)?;
+        mount::bind_read_only(directory, &kept)?;
+        mount::make_private(&kept)
     }
 
     /// Shows each entry of a directory by itself.
@@ -237,7 +297,7 @@ impl View<'_> {
     }
 
     /// Shows a regular file or a symbolic link, unless the view has its own. Sockets, FIFOs and devices are left out.
-    fn show_file(&self, file: &Path) -> io::Result<()> {
+    fn show_file(&mut self, file: &Path) -> io::Result<()> {
         let target = self.locate(file);
         let Ok(original) = file.symlink_metadata() else { return Ok(()) };
         if target.symlink_metadata().is_ok() {
@@ -255,10 +315,33 @@ impl View<'_> {
             && File::open(file).and_then(|mut source| io::copy(&mut source, &mut copy)).is_ok()
         {
             copy.set_modified(original.modified()?)?;
-            return copy_attributes(&original, &target);
+            return self.copy_attributes(file, &original, &target);
         }
-        mount::bind_read_only(file, &target)
+        self.show_read_only(file)
     }
+
+    /// Gives `target` the owner and the mode that `path` has on the machine.
+    fn copy_attributes(&self, path: &Path, original: &Metadata, target: &Path) -> io::Result<()> {
+        let (user, group) = self.owners.find(path, original)?;
+        let _ignored = chown(target, Some(user), Some(group)); // the sandbox may lack these ids
+        fs::set_permissions(target, original.permissions())
+    }
+}
+
+/// Mounts an overlay on `target`. `work` is created, and must be on the same mount as `upper`.
+pub(crate) fn mount_overlay(lower: &Path, upper: &Path, work: &Path, target: &Path) -> io::Result<()> {
+    fs::create_dir_all(work)?;
+
+    // A descriptor's path needs no escaping.
+    let flags = OFlag::O_PATH | OFlag::O_DIRECTORY | OFlag::O_CLOEXEC;
+    let lower = open(lower, flags, Mode::empty())?;
+    let upper = open(upper, flags, Mode::empty())?;
+    let layers = format!("lowerdir=/proc/self/fd/{},upperdir=/proc/self/fd/{}", lower.as_raw_fd(), upper.as_raw_fd());
+    mount::create("overlay", target, &format!("{layers},workdir={},userxattr", work.display()))
+}
+
+pub(crate) fn mount_terminals(target: &Path) -> io::Result<()> {
+    mount::create("devpts", target, "newinstance,ptmxmode=666")
 }
 
 /// Mounts a file or a directory on a path, which is created if it is missing.
@@ -273,15 +356,10 @@ pub(crate) fn attach(source: &Path, target: &Path) -> io::Result<()> {
 }
 
 /// Returns an absolute path as it is below another root.
-fn join(root: &Path, path: &Path) -> PathBuf {
+pub(crate) fn join(root: &Path, path: &Path) -> PathBuf {
     root.join(path.strip_prefix("/").unwrap_or(path))
 }
 
 fn can_enter(directory: &Path) -> bool {
     access(directory, AccessFlags::X_OK).is_ok()
-}
-
-fn copy_attributes(original: &Metadata, target: &Path) -> io::Result<()> {
-    let _ignored = chown(target, Some(original.uid()), Some(original.gid())); // a user's sandbox has no other owner
-    fs::set_permissions(target, original.permissions())
 }

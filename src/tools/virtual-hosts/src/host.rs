@@ -2,6 +2,10 @@
 //! without changing this one. It is created with util-linux's `unshare` and `nsenter`; without root, a user namespace is added
 //! if the kernel allows it.
 
+use crate::{
+    processes::{self, Process},
+    waiting::poll,
+};
 use nix::{sys::signal::Signal, unistd::Pid};
 use std::{
     ffi::OsStr,
@@ -10,6 +14,7 @@ use std::{
     os::fd::OwnedFd,
     path::{Path, PathBuf},
     process::{Child, Command, Output, Stdio},
+    time::Duration,
 };
 
 /// Folders that each host has for itself. They are empty at the start.
@@ -22,6 +27,9 @@ const INIT: &str = include_str!("scripts/host-init.sh");
 
 /// Seconds between SIGTERM and SIGKILL for a program that exceeds its time limit.
 const GRACE: &str = "2";
+
+/// The time after which a host that has not ended is suspected of having stopped processes.
+const END_TIME: Duration = Duration::from_millis(100);
 
 /// A complete Debian system in a folder, for hosts with another release than this machine's.
 #[derive(Debug, Clone)]
@@ -203,6 +211,20 @@ impl Host {
         Ok(Outcome::of(&command.args(program).output()?))
     }
 
+    /// Returns the host's processes, except the first one and those that have exited.
+    pub fn processes(&self) -> io::Result<Vec<Process>> {
+        processes::list(self.pid)
+    }
+
+    /// Lets all stopped processes of the host run again.
+    pub fn resume(&self) -> io::Result<()> {
+        for process in self.processes()? {
+            process.signal(Signal::SIGCONT);
+        }
+        processes::resume_entrances(self.pid);
+        Ok(())
+    }
+
     /// Returns the names of the abstract sockets on which processes listen.
     pub fn listening(&self) -> io::Result<Vec<String>> {
         let table = fs::read_to_string(format!("/proc/{}/net/unix", self.pid))?;
@@ -216,7 +238,11 @@ impl Drop for Host {
         let Some(init) = &mut self.init else { return };
         // The end of process 1 ends all processes in its namespace, and then unshare. It may have ended already.
         let _ignored = nix::sys::signal::kill(Pid::from_raw(self.pid.cast_signed()), Signal::SIGKILL);
-        let _ignored = init.wait(); // its status does not matter
+
+        // The namespace ends only when each nsenter has reaped its child.
+        while poll(END_TIME, || init.try_wait().transpose()).is_none() {
+            processes::resume_entrances(self.pid);
+        }
     }
 }
 

@@ -8,7 +8,7 @@
 use crate::{
     host::{Host, Outcome, Root, System},
     network_conditions::{NetworkConditions, PathConditions},
-    rights,
+    parallel, rights,
     switch::Switch,
 };
 use std::{
@@ -16,6 +16,7 @@ use std::{
     ffi::OsStr,
     fs, io,
     net::{Ipv4Addr, Ipv6Addr, UdpSocket},
+    ops::Range,
     path::{Path, PathBuf},
     process::Command,
 };
@@ -37,6 +38,9 @@ pub const DISK: [&str; 8] = [
     "/var/log/cluster",
     "/var/log/crmsh",
 ];
+
+/// Where agents keep their traces. Only a confined host has it on its disk.
+pub const AGENT_STATE: &str = "/var/lib/heartbeat";
 
 /// Time limit for setting up a device, in seconds.
 const TIMEOUT: u32 = 10;
@@ -179,6 +183,18 @@ fn run_checked(host: &Host, command: &[&str]) -> io::Result<()> {
     if outcome.success() { Ok(()) } else { Err(io::Error::other(outcome.stderr.trim().to_owned())) }
 }
 
+/// Sets the addresses of the host with this index on a network. Its hardware address is always the same.
+fn set_addresses(host: &Host, index: usize, network: usize) -> io::Result<()> {
+    let name = device_name(network);
+    let hardware = format!("02:00:00:00:{:02x}:{:02x}", octet(network), octet(index + 1));
+    let addresses = [format!("{}/24", address(index, network)), format!("{}/64", address6(index, network))];
+    let script = "set -e
+      ip link set $0 address $1; ip addr add $2 brd + dev $0; ip link set $0 up
+      [ ! -d /proc/sys/net/ipv6 ] || ip addr add $3 dev $0 nodad";
+    let command = ["sh", "-c", script, &name, &hardware, &addresses[0], &addresses[1]];
+    run_checked(host, &command).map_err(|error| io::Error::other(format!("{name}: {error}")))
+}
+
 impl Lan {
     /// Starts hosts with this machine's system, and networks. `seed` determines the random faults. `disks` is a folder that is
     /// created for this lan, and removed again.
@@ -192,11 +208,11 @@ impl Lan {
         Lan::boot_hosts(Fabric::start(Some(Switch::start(networks, seed)?))?, roots, networks, disks)
     }
 
-    /// Starts one network, with a host for each root directory. Those are mount points that have `disks` at the same path. The hosts
+    /// Starts networks, with a host for each root directory. Those are mount points that have `disks` at the same path. The hosts
     /// get `/sys` and the settings in `/proc` read-only.
-    pub fn start_confined(roots: Vec<PathBuf>, disks: &Path) -> io::Result<Lan> {
+    pub fn start_confined(roots: Vec<PathBuf>, networks: usize, disks: &Path) -> io::Result<Lan> {
         let roots = roots.into_iter().map(Root::Confined).collect();
-        Lan::boot_hosts(Fabric::start(Some(Switch::start(1, 0)?))?, roots, 1, disks)
+        Lan::boot_hosts(Fabric::start(Some(Switch::start(networks, 0)?))?, roots, networks, disks)
     }
 
     /// Starts hosts on the kernel's bridges. Power loss is the only possible fault.
@@ -208,7 +224,7 @@ impl Lan {
     fn boot_hosts(fabric: Fabric, roots: Vec<Root>, networks: usize, disks: &Path) -> io::Result<Lan> {
         let none = roots.iter().map(|_| None).collect();
         let mut lan = Lan { hosts: none, roots, networks, fabric, disks: disks.to_owned() };
-        (0..lan.hosts()).try_for_each(|host| lan.power_on(host, Disk::Wiped))?;
+        lan.power_on_all(0..lan.hosts(), Disk::Wiped)?;
         Ok(lan)
     }
 
@@ -253,36 +269,44 @@ impl Lan {
     /// Boots a host with the same name and addresses; cuts its power first if it runs. The caller must start its
     /// programs.
     pub fn power_on(&mut self, host: usize, disk: Disk) -> io::Result<()> {
-        self.power_off(host);
+        self.power_on_all(Range { start: host, end: host + 1 }, disk)
+    }
+
+    /// Does the same as [`Lan::power_on`] for several hosts at once.
+    pub fn power_on_all(&mut self, hosts: Range<usize>, disk: Disk) -> io::Result<()> {
+        if hosts.end > self.hosts() {
+            return Err(io::Error::other(format!("there is no host {}", hosts.end - 1)));
+        }
+        hosts.clone().for_each(|host| self.power_off(host));
+
+        let fresh = parallel::try_map(hosts, |index| self.boot(index, disk).map(|host| (index, host)))?;
+        for (index, host) in &fresh {
+            (0..self.networks).try_for_each(|network| self.fabric.plug(host, *index, network))?;
+        }
+        parallel::try_map(&fresh, |(index, host)| {
+            (0..self.networks).try_for_each(|network| set_addresses(host, *index, network))
+        })?;
+
+        for (index, host) in fresh {
+            self.hosts[index] = Some(host);
+        }
+        Ok(())
+    }
+
+    /// Boots a host that has no network yet.
+    fn boot(&self, host: usize, disk: Disk) -> io::Result<Host> {
         let name = host_name(host);
         let path = self.disks.join(&name);
         if disk == Disk::Wiped && path.exists() {
             fs::remove_dir_all(&path)?;
         }
         fs::create_dir_all(&path)?;
-        let root = self.roots.get(host).unwrap_or(&Root::Machine);
-        let folders: Vec<&str> =
-            DISK.into_iter().filter(|folder| root.path().join(folder.trim_start_matches('/')).is_dir()).collect();
-        let fresh = Host::boot_from(&name, root, &VOLATILE, Some((&path, &folders)))?;
-        for network in 0..self.networks {
-            self.connect(&fresh, host, network)?;
-        }
-        let place = self.hosts.get_mut(host).ok_or_else(|| io::Error::other(format!("there is no host {host}")))?;
-        *place = Some(fresh);
-        Ok(())
-    }
 
-    /// Connects a host to a network and sets its addresses. Its hardware address is always the same.
-    fn connect(&mut self, host: &Host, index: usize, network: usize) -> io::Result<()> {
-        let name = device_name(network);
-        self.fabric.plug(host, index, network)?;
-        let hardware = format!("02:00:00:00:{:02x}:{:02x}", octet(network), octet(index + 1));
-        let addresses = [format!("{}/24", address(index, network)), format!("{}/64", address6(index, network))];
-        let script = "set -e
-          ip link set $0 address $1; ip addr add $2 brd + dev $0; ip link set $0 up
-          [ ! -d /proc/sys/net/ipv6 ] || ip addr add $3 dev $0 nodad";
-        let command = ["sh", "-c", script, &name, &hardware, &addresses[0], &addresses[1]];
-        run_checked(host, &command).map_err(|error| io::Error::other(format!("{name}: {error}")))
+        let root = &self.roots[host];
+        let mut folders = Vec::from(DISK);
+        folders.extend(matches!(root, Root::Confined(_)).then_some(AGENT_STATE));
+        folders.retain(|folder| root.path().join(folder.trim_start_matches('/')).is_dir());
+        Host::boot_from(&name, root, &VOLATILE, Some((&path, &folders)))
     }
 
     /// Blocks packets from a host to another one on a network, in this direction only.

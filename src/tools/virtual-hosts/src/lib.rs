@@ -7,6 +7,8 @@ pub mod cluster;
 pub mod host;
 pub mod lan;
 pub mod network_conditions;
+pub mod parallel;
+pub mod processes;
 pub mod random;
 pub mod rights;
 pub mod switch;

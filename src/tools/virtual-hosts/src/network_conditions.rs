@@ -63,22 +63,24 @@ pub struct PathConditions {
     pub loss: u32,
     /// Length of the longest packet that arrives, in bytes.
     pub mtu: usize,
+    /// The time that a packet takes, in addition to the network's delay. Only a [`crate::switch::Switch`] applies it.
+    pub delay: Nanos,
 }
 
 impl PathConditions {
     /// A path without faults.
-    pub const OPEN: PathConditions = PathConditions { loss: 0, mtu: usize::MAX };
+    pub const OPEN: PathConditions = PathConditions { loss: 0, mtu: usize::MAX, delay: 0 };
     /// A path on which nothing arrives.
-    pub const CUT: PathConditions = PathConditions { loss: 0, mtu: 0 };
+    pub const CUT: PathConditions = PathConditions { mtu: 0, ..PathConditions::OPEN };
 
     /// Returns whether no packet arrives.
     #[must_use]
     pub fn is_cut(self) -> bool {
-        self == PathConditions::CUT || self.loss >= 1000
+        self.mtu == 0 || self.loss >= 1000
     }
 
     /// Returns whether a packet of this length arrives.
     pub fn passes(self, length: usize, random: &mut Random) -> bool {
-        self != PathConditions::CUT && length <= self.mtu && (self.loss == 0 || !random.permille(self.loss))
+        self.mtu > 0 && length <= self.mtu && (self.loss == 0 || !random.permille(self.loss))
     }
 }

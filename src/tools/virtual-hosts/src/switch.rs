@@ -256,11 +256,11 @@ impl Network {
             None => self.ports.keys().copied().collect(),
         };
         for port in targets {
-            let is_lost = |path: &PathConditions| !path.passes(frame.len(), random);
-            if port == from || self.paths.get(&(from, port)).is_some_and(is_lost) {
+            let path = self.paths.get(&(from, port)).copied().unwrap_or(PathConditions::OPEN);
+            if port == from || !path.passes(frame.len(), random) {
                 continue;
             }
-            for due in self.conditions.arrivals(now, random) {
+            for due in self.conditions.arrivals(now + path.delay, random) {
                 if self.queue.len() < QUEUE_MAX {
                     self.queue.push(Reverse((due, self.count, port, Arc::clone(&frame))));
                     self.count += 1;

@@ -1,9 +1,5 @@
-<configuration>
-  <resources>
-    <primitive id="sandbox-fencing" class="stonith" type="fence_sandbox">
-      <instance_attributes id="sandbox-fencing-parameters">
-        <nvpair id="sandbox-fencing-hosts" name="pcmk_host_list" value="@hosts@"/>
-      </instance_attributes>
-    </primitive>
-  </resources>
-</configuration>
+<primitive id="sandbox-fencing" class="stonith" type="@agent@">
+  <instance_attributes id="sandbox-fencing-parameters">
+    <nvpair id="sandbox-fencing-hosts" name="pcmk_host_list" value="@hosts@"/>
+  </instance_attributes>
+</primitive>

@@ -34,16 +34,17 @@ hostname $NAME
 for folder in $PRIVATE $KEPT; do
   [ -d $folder ] || { echo "$folder is missing: install the package that has it" >&2; exit 1; }
 done
-for folder in $KEPT; do
-  find $folder -type d | while read each; do
-    [ -d "$DISK$each" ] || { mkdir -p "$DISK$each"; chown --reference=$each "$DISK$each"; chmod --reference=$each "$DISK$each"; }
-  done
-  mount --bind "$DISK$folder" $folder
-done
+if [ "$KEPT" ]; then
+  # One archive takes far fewer processes than creating each directory.
+  missing=$(find $KEPT -type d | while read -r each; do [ -d "$DISK$each" ] || echo "${each#/}"; done)
+  [ -z "$missing" ] || echo "$missing" | tar -c -C / --no-recursion --numeric-owner -T - | tar -xp -C "$DISK"
+fi
+for folder in $KEPT; do mount --bind "$DISK$folder" $folder; done
 for folder in $PRIVATE; do mount -t tmpfs -o mode=755 sandbox $folder; done
 chmod 1777 /dev/shm
 mkdir -p /etc/corosync/uidgid.d /run/lock
 [ ! -e /proc/sysrq-trigger ] || mount --bind /dev/null /proc/sysrq-trigger
 ip link set lo up
 echo ready
-while :; do sleep 3600 & wait $!; done
+# The host must outlive a signal to all its processes.
+while :; do sleep 3600 & wait $! || :; done
