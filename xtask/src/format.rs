@@ -4,7 +4,7 @@ use crate::{Result, browser, layout, packages, run, tally::Tally};
 use std::process::Command;
 
 /// The Python scripts with type annotations.
-const TYPED_PYTHON: &str = "src/scripts/*.py src/tools/virtual-hosts/src/cluster/kernel/serve-commands tests/harness/src/trials/kernels/scripts/records";
+const TYPED_PYTHON: &str = "docs/examples/sandbox/*.py src/scripts/*.py src/tools/virtual-hosts/src/cluster/kernel/serve-commands tests/harness/src/trials/kernels/scripts/records";
 const MYPY_OPTIONS: &str =
     "--cache-dir /dev/null --ignore-missing-imports --disallow-untyped-defs --scripts-are-modules";
 

@@ -31,6 +31,18 @@ pub fn for_sandbox() -> Result<()> {
     ensure_installed(&[&BUILD[..], &crate::requirements::SANDBOX].concat())
 }
 
+/// Installs the missing packages for the tests of the sandbox.
+pub fn for_sandbox_tests() -> Result<()> {
+    for_check()?;
+    ensure_installed(&crate::requirements::SANDBOX_USERS)
+}
+
+/// Installs the missing packages for the tests of real services in a sandbox.
+pub fn for_sandbox_services() -> Result<()> {
+    for_sandbox_tests()?;
+    ensure_installed(&crate::requirements::SANDBOX_SERVICES)
+}
+
 /// Installs the missing packages for the demo.
 pub fn for_demo() -> Result<()> {
     ensure_installed(&[&BUILD[..], &STACK].concat())

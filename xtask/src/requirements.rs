@@ -113,6 +113,23 @@ pub(crate) const STACK: [Requirement; 10] = [
 /// What a sandbox runs.
 pub(crate) const SANDBOX: [Requirement; 3] = [require("ip", "iproute2"), require("unshare", "util-linux"), PIVOT_ROOT];
 
+/// What the sandbox's tests need, beside [`CHECK`].
+pub(crate) const SANDBOX_USERS: [Requirement; 1] = [require("newuidmap", "uidmap")];
+
+/// What the sandbox's long tests run.
+pub(crate) const SANDBOX_SERVICES: [Requirement; 10] = [
+    require("/usr/lib/ocf/resource.d/heartbeat/pgsqlms", "resource-agents-paf"),
+    require("/usr/lib/postgresql/15/bin/postgres", "postgresql-15"),
+    require("corosync-qdevice", "corosync-qdevice"),
+    require("corosync-qnetd", "corosync-qnetd"),
+    require("curl", "curl"),
+    require("mariadbd", "mariadb-server"),
+    require("nginx", "nginx-light"),
+    require("pgrep", "procps"),
+    require("pytest-3", "python3-pytest"),
+    require("redis-server", "redis-server"),
+];
+
 /// What the playground needs, beside [`BUILD`] and [`STACK`].
 pub(crate) const PLAYGROUND: [Requirement; 9] = [
     require("/usr/lib/ocf/resource.d/pacemaker/Stateful", "pacemaker-resource-agents"),

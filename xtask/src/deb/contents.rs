@@ -164,11 +164,13 @@ impl Package {
         if matches!(self.part, Part::Sandbox) {
             return format!(
                 "Package: {SANDBOX}\nArchitecture: any\nSection: devel\n\
-                 Depends: ${{shlibs:Depends}}, iproute2, procps, systole-corosync, systole-corosync-tools\n\
-                 Recommends: systole-standalone | systole, resource-agents, util-linux-extra\n\
+                 Depends: ${{shlibs:Depends}}, iproute2, libxslt1.1, corosync | systole-corosync, corosync | systole-corosync-tools\n\
+                 Recommends: pacemaker, pacemaker-cli-utils, resource-agents, uidmap, util-linux-extra\n\
+                 Suggests: systole-standalone | systole, corosync-qdevice, corosync-qnetd\n\
                  Description: runs a command in a throw-away cluster, by Systole\n \
                  The cluster has real daemons, needs no root, and leaves nothing behind. It\n \
-                 is for testing programs and resource agents.\n{CREDIT}"
+                 is for testing programs and resource agents.\n .\n \
+                 It replaces nothing, and runs Debian's Corosync and Pacemaker or Systole's.\n{CREDIT}"
             );
         }
         let Family { name: project, from, before } = self.family;

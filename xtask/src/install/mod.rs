@@ -258,7 +258,24 @@ pub(crate) fn program_items(layout: &Layout, program: &str, from: PathBuf) -> Ve
     let item = |name: &str, content, mode| Item::new(layout.with_destdir(&layout.program(name)), content, mode);
     let links = layout::links(program).iter().map(|name| item(name, Content::Link(program.to_owned()), 0o777));
     let completions = layout::completed(program).iter().flat_map(|tool| completion_items(layout, program, tool));
-    [item(program, Content::Copy(from), 0o755)].into_iter().chain(links).chain(completions).collect()
+    let examples = if program == layout::SANDBOX { sandbox_example_items(layout) } else { Vec::new() };
+    [item(program, Content::Copy(from), 0o755)].into_iter().chain(links).chain(completions).chain(examples).collect()
+}
+
+/// Returns the examples of the sandbox. They come with it, because its package needs no other one of Systole's.
+fn sandbox_example_items(layout: &Layout) -> Vec<Item> {
+    let directories =
+        ["", "/examples", "/examples/sandbox"].map(|name| format!("{}/share/systole{name}", layout.prefix()));
+    let services =
+        ["mariadb", "nginx", "postgresql", "redis"].map(|name| [format!("{name}.sh"), format!("{name}.xml")]);
+    let tests = ["conftest.py", "dummy.xml", "failover.rs", "test_failover.py"].map(str::to_owned);
+
+    let copy = |name: String| {
+        let source = layout::root().join("docs/examples/sandbox").join(&name);
+        Item::new(layout.with_destdir(&directories[2]).join(name), Content::Copy(source), 0o644)
+    };
+    let files = services.into_iter().flatten().chain(tests).map(copy);
+    directories.iter().map(|path| folder(layout, path)).chain(files).collect()
 }
 
 /// Returns the files with which bash, zsh and fish ask a program to complete a tool's options. They never run a link: that may be
