@@ -98,7 +98,14 @@ case_mistakes() {
   fails 125 'choose one of: n1 client' systole-sandbox --on n2 -- true
   fails 125 'not well-formed' systole-sandbox --cib cpg.c -- true
   sed s/interval=/intervall=/ failover.xml >invalid.xml
-  fails 125 'Element op failed' systole-sandbox --cib invalid.xml -- true
+  fails 125 'invalid.xml:8: element op' systole-sandbox --cib invalid.xml -- true
+  sed 5p failover.xml | fails 125 'standard input:6: element nvpair' systole-sandbox --cib - -- true
+  sed 's/class="ocf" provider="sandbox"/class="systemd"/' failover.xml | fails 125 'no systemd' systole-sandbox --cib - -- true
+  fails 124 'interrupted' timeout 1 systole-sandbox --cib - -- true < <(sleep 3)
+  fails 125 'choose one of: vip' systole-sandbox --cib failover.xml --trial address
+  fails 125 'SECTION.KEY=VALUE' systole-sandbox --corosync-set token=1 -- true
+  fails 125 'ulimit -n' prlimit --nofile=64:64 systole-sandbox -- true
+  fails 125 'usermod --add-subuids' systole-sandbox --setup missing -- true
   echo '<configuration><nodes><node id="1" uname="alpha"/></nodes></configuration>' >foreign.xml
   fails 125 'the node alpha' systole-sandbox --cib foreign.xml -- true
 
@@ -111,4 +118,103 @@ case_mistakes() {
 
 case_several() {
   seq 4 | xargs -P 4 -I @ systole-sandbox -- sh -ec 'crm_attribute -n own -v @; sleep 1; [ "$(crm_attribute -n own -Gq)" = @ ]'
+}
+
+# eventually CONDITION: waits until a shell command succeeds.
+eventually() { timeout 60 bash -c "until $1; do sleep 0.05; done"; }
+export -f eventually
+
+case_users() {
+  systole-sandbox --corosync-only --nodes 2 --logs logs -- bash -exo pipefail -c '
+    [ "$(su nobody -s /bin/sh -c "id -un") $(runuser -u daemon -- id -un)" = "nobody daemon" ]
+    [ "$(stat -c %U /var/cache/man /var/lib | xargs)" = "$0" ]
+    systole-sandbox run n2 runuser -u daemon -- logger -t service hello
+    eventually "systole-sandbox logs | grep \"n2 service: hello\""
+    fails 1 "" grep hello /var/log/syslog' "$(stat -c %U /var/cache/man /var/lib | xargs)"
+  grep 'service: hello' logs/n2/var/log/cluster/syslog
+  rm -r logs
+}
+
+case_signals() {
+  cat >serve <<'END'
+trap "echo $1 >>got; exit 3" TERM
+touch "up-$1"
+while :; do sleep 0.05; done
+END
+  systole-sandbox --corosync-only --nodes 2 -- bash -exc '
+    systole-sandbox run n2 sh serve run &
+    eventually "[ -e up-run ]"
+    kill $!
+    wait $! || [ $? = 3 ]
+
+    systole-sandbox run n2 sh serve stop &
+    eventually "[ -e up-stop ]"
+    systole-sandbox stop n2
+    exec sh serve sandbox' &
+  eventually '[ -e up-sandbox ]'
+  kill $!
+  wait $! || [ $? = 3 ]
+  [ "$(xargs <got)" = "run stop sandbox" ]
+}
+
+case_life_cycle() {
+  echo 'uname -n >/etc/own' >setup.sh
+  export SYSTOLE_SANDBOX=test-$$
+  [ -z "$(systole-sandbox up "$SYSTOLE_SANDBOX" --corosync-only --nodes 2 --setup setup.sh --owner $$ 2>&1)" ]
+  fails 125 'runs already' systole-sandbox up "$SYSTOLE_SANDBOX" --corosync-only
+
+  systole-sandbox run n2 sh -ec 'echo changed >/etc/own; touch /var/lib/added; rm /etc/os-release /etc/corosync/corosync.conf'
+  systole-sandbox fill n2
+  fails 1 'No space left' systole-sandbox run n2 dd if=/dev/zero of=/var/lib/large bs=1M count=1
+  systole-sandbox run n1 dd if=/dev/zero of=/var/lib/large bs=1M count=1
+  systole-sandbox cut n2
+  systole-sandbox off n1
+  systole-sandbox off n2
+  fails 125 'all nodes are off' systole-sandbox wait
+
+  systole-sandbox reset
+  systole-sandbox run n2 sh -exc '[ "$(cat /etc/own)" = n2 ]; [ ! -e /var/lib/added ]; cp /etc/os-release /var/lib'
+  systole-sandbox --name="$SYSTOLE_SANDBOX" run n1 corosync-quorumtool -s | grep 'Nodes: *2'
+  [ "$(systole-sandbox logs n1 | grep -o '\*\*\* .*\|starting up' | xargs)" = \
+    "starting up *** fill n2 *** cut n2 *** off n1 *** off n2 *** reset starting up" ]
+
+  systole-sandbox down "$SYSTOLE_SANDBOX"
+  fails 125 'you have no sandbox' systole-sandbox nodes
+
+  sleep 1000 &
+  systole-sandbox up "$SYSTOLE_SANDBOX" --corosync-only --owner $!
+  kill -KILL $!
+  eventually '! systole-sandbox nodes'
+}
+
+case_faults() {
+  systole-sandbox --corosync-only --nodes 3 --links 2 --corosync-set totem.token=1500 --on client -- bash -exo pipefail -c '
+    members() { systole-sandbox run n1 corosync-quorumtool -l | grep -c "^ *[1-9]"; }
+    reaches() { systole-sandbox run "$1" ping -q -c 1 -W "${3:-0.2}" "$2"; }
+
+    systole-sandbox delay --link 1 n1 n2 300
+    reaches n1 10.77.0.2
+    reaches n1 10.77.1.2 5 | grep -E "= ([6-9][0-9]{2}|[0-9]{4})\."
+    systole-sandbox heal
+
+    # n2 learns the address of the client from its request, but the reply is lost.
+    systole-sandbox cut --one-way n2 client
+    fails 1 "" reaches client 10.77.0.2
+    systole-sandbox run n2 ip neighbour show 10.77.0.4 | grep lladdr
+
+    systole-sandbox pause n3 corosync
+    systole-sandbox wait
+    [ "$(members)" = 2 ]
+    systole-sandbox resume n3
+    systole-sandbox wait
+    [ "$(members)" = 3 ]
+
+    # A paused program must not keep its node from losing its power.
+    systole-sandbox run n2 sh -c "touch started; exec sleep 1000" &
+    eventually "[ -e started ]"
+    systole-sandbox pause n2
+    systole-sandbox run n2 grep -x "State:.*stopped)" "/proc/$(systole-sandbox run n2 cat /run/corosync.pid)/status"
+    timeout 30 systole-sandbox off n2
+    systole-sandbox repair
+    [ "$(members)" = 3 ]'
 }

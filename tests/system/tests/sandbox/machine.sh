@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2016,SC2154
 # Each case tests that a sandbox of the user with the id $user leaves the machine alone. The cases run as root, in a mount namespace of
-# their own, and write only to what they have created.
+# their own, and write only to what they have created. The array `options` has those that each sandbox gets.
 
 # A directory of the machine outside the shared ones. The user may change it.
 real=$(mktemp -d /var/tmp/sandbox-test.XXXXXX)
@@ -14,7 +14,7 @@ clean_up() {
 trap clean_up EXIT
 
 give() { chown -R "$user:$user" "$real"; }
-sandbox() { setpriv --reuid="$user" --regid="$user" --clear-groups systole-sandbox --corosync-only "$@"; }
+sandbox() { setpriv --reuid="$user" --regid="$user" --clear-groups systole-sandbox "${options[@]}" "$@"; }
 inside() { sandbox "${@:1:$#-1}" -- bash -exo pipefail -c "${*: -1}"; }
 await() { timeout 60 sh -c 'until [ -e "$0" ]; do sleep 0.05; done' "$1"; }
 
@@ -95,7 +95,7 @@ case_endpoints() {
       fails 1 "" connects $directory/socket
       [ ! -p $directory/fifo ] || fails 1 "No such device" dd if=/dev/null of=$directory/fifo oflag=nonblock
     done
-    [ "$(ls /dev | xargs)" = "fd full null ptmx pts random shm stderr stdin stdout tty urandom zero" ]'
+    [ "$(ls /dev | xargs)" = "fd full log null ptmx pts random shm stderr stdin stdout tty urandom zero" ]'
 }
 
 # Only asks for the rights, and writes nothing.
@@ -186,4 +186,32 @@ case_shares() {
   for path in / /etc /var/lib /var/lib/pacemaker/marker /run /proc/sys; do
     fails 125 'each node needs its own' sandbox --share $path -- true
   done
+}
+
+# A named sandbox builds its nodes again, and outlives its caller's changes to the machine.
+case_named() {
+  mkdir "$real/package"
+  echo old | tee "$real"/package/{kept,replaced,removed}
+  mount_disk "$real/other" other
+  give
+  order() { setpriv --reuid="$user" --regid="$user" --clear-groups systole-sandbox --name "machine-$$" "$@"; }
+  setpriv --reuid="$user" --regid="$user" --clear-groups systole-sandbox up "machine-$$" "${options[@]}" --owner $$
+
+  order run n1 sh -ec "cat $real/package/*; echo new >$real/package/kept"
+  order fill n1
+  order pause n1
+
+  # As dpkg does it.
+  echo new >"$real/package/replaced.new"
+  mv "$real/package/replaced.new" "$real/package/replaced"
+  rm "$real/package/removed"
+  umount "$real/other"
+  await /tmp/other.released
+
+  order reset
+  [ "$(order run n1 cat "$real"/package/{kept,replaced} | xargs) $(cat "$real/package/kept")" = "old new old" ]
+
+  # Each user has names of their own.
+  fails 125 'you have no sandbox' setpriv --reuid=1 --regid=1 --clear-groups systole-sandbox --name "machine-$$" nodes
+  order down
 }
