@@ -1,4 +1,4 @@
-//! A Rust test. Put it into a crate's `tests`, or run `rustc --test failover.rs && ./failover` in this directory.
+//! A Rust test. Put it into a crate's `tests`, or run `rustc --edition 2024 --test failover.rs && ./failover` in this directory.
 
 use std::process::{self, Command};
 

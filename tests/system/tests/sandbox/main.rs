@@ -147,7 +147,13 @@ fn watch_service(stage: &Stage) -> Result<()> {
 fn run_rust_example(stage: &Stage) -> Result<()> {
     let examples = layout::root().join("docs/examples/sandbox");
     let program = layout::target()?.join("sandbox-example");
-    run::output(Command::new("rustc").arg("--test").arg(examples.join("failover.rs")).arg("-o").arg(&program))?;
+    run::output(
+        Command::new("rustc")
+            .args(["--edition=2024", "--test"])
+            .arg(examples.join("failover.rs"))
+            .arg("-o")
+            .arg(&program),
+    )?;
 
     let path = format!("{}/usr/bin:/usr/bin:/bin", stage.root.display());
     run::output(Command::new(program).env("PATH", path).current_dir(examples)).map(drop)
