@@ -49,6 +49,8 @@ fn main() -> Result<()> {
     };
 
     let cluster = Cluster::connect()?;
+    cluster.wait_until_idle()?;
+
     let mut marker = Marker { manager: Client::connect("measure-watch")?, node: node.clone(), count: 0 };
     let mut watch = cluster.watch();
     await_value(&mut watch, &marker.change()?)?;

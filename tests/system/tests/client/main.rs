@@ -25,10 +25,7 @@ fn run_in_sandbox(stage: &Stage, stack: &str, program: &str, host: &str, script:
 
     let mut sandbox = Command::new(stage.program("systole-sandbox"));
     if stack == "debian" {
-        let bin = directory.path().join("bin");
-        fs::create_dir(&bin).unwrap();
-        fs::copy(stage.program("systole-sandbox"), bin.join("systole-sandbox")).unwrap();
-        sandbox = Command::new(bin.join("systole-sandbox"));
+        sandbox.arg("--upstream");
     }
     sandbox.args(["--nodes", "3", "--on", host, "--", "timeout", "600", "bash", "-exo", "pipefail", "-c", script]);
     run::output(sandbox.current_dir(directory.path())).map(drop)

@@ -20,7 +20,8 @@ const PROOF_TIMEOUT: Duration = Duration::from_secs(5);
 /// An error means that the status is unknown from now on, because the CIB manager has exited or has not answered for five
 /// seconds. The watch then connects again by itself, and its next item is the current status.
 ///
-/// A reader that is slower than the cluster skips to the newest status.
+/// A reader that is slower than the cluster skips to the newest status. If it falls behind by thousands of changes, the
+/// manager ends its connection, so an error comes first.
 #[derive(Debug)]
 pub struct Watch {
     connection: Option<Connection>,
