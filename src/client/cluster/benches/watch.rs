@@ -2,6 +2,7 @@
 //! a watcher has the new status, and until the program has printed it. Also prints the watcher's memory.
 
 use cluster_client::blocking::{Cluster, Watch};
+use core_cib_model::status::names::{NODE_STATE, TRANSIENT_ATTRIBUTES};
 use pacemaker_client::cib::{Client, Section};
 use std::{error::Error, fs, process::Command, time::Instant};
 
@@ -25,8 +26,8 @@ impl Marker {
         let value = format!("change-{}", self.count);
         let node = &self.node;
         let state = format!(
-            "<node_state id='{node}'><transient_attributes id='{node}'><instance_attributes id='markers'>\
-             <nvpair id='marker' name='marker' value='{value}'/></instance_attributes></transient_attributes></node_state>"
+            "<{NODE_STATE} id='{node}'><{TRANSIENT_ATTRIBUTES} id='{node}'><instance_attributes id='markers'>\
+             <nvpair id='marker' name='marker' value='{value}'/></instance_attributes></{TRANSIENT_ATTRIBUTES}></{NODE_STATE}>"
         );
         self.manager.modify(Section::Status, state.parse()?)?;
         Ok(value)

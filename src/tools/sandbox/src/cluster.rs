@@ -14,6 +14,7 @@ use crate::{
     protocol::Job,
     stores::Stores,
 };
+use core_types::paths;
 use core_xml::{Document, Form};
 use std::{
     fs::{self, File, Permissions},
@@ -26,7 +27,7 @@ use std::{
 use virtual_hosts::{lan, parallel, waiting::tail};
 
 /// The directories on a node's disk that `reset` restores. Logs, traces, core files and the scheduler's inputs stay.
-const RESTORED: [&str; 4] = ["etc/corosync", "etc/pacemaker", "var/lib/pacemaker/cib", "var/lib/pacemaker/lrm"];
+const RESTORED: [&str; 4] = ["/etc/corosync", "/etc/pacemaker", paths::CIB, paths::SECRETS];
 
 /// The output of `--setup`, on each node's disk.
 const SETUP_LOG: &str = "/var/log/cluster/setup.log";
@@ -92,7 +93,7 @@ impl Cluster {
         if let Some(job) = &self.setup {
             self.nodes.all().try_for_each(|node| self.run_setup(job, node))?;
         }
-        let saved = parallel::try_map(self.nodes.all(), |node| Stores::save(node, &self.disk(node), &RESTORED));
+        let saved = parallel::try_map(self.nodes.all(), |node| Stores::save(node, &self.disk(node), &restored()));
         saved.map(drop).map_err(|error| format!("can't save the nodes' files: {error}"))
     }
 
@@ -151,7 +152,7 @@ impl Cluster {
 
     /// Boots all nodes with their saved files, and without faults. No daemon runs yet.
     pub(crate) fn rewind(&self) -> Result<()> {
-        let restore = |node| self.stores.restore(node, &self.disk(node), &RESTORED);
+        let restore = |node| self.stores.restore(node, &self.disk(node), &restored());
         self.nodes.power_cycle(|| parallel::try_map(self.nodes.all(), restore).map(drop))
     }
 
@@ -213,6 +214,11 @@ impl Cluster {
         }
         outcome.map_err(|reason| format!("can't repair the cluster: {reason}"))
     }
+}
+
+/// Returns [`RESTORED`] as paths below a disk.
+fn restored() -> [&'static str; 4] {
+    RESTORED.map(|path| path.trim_start_matches('/'))
 }
 
 /// Adds the cause to the error that no host could be created, if the system lacks or forbids something.

@@ -124,7 +124,7 @@ pub(crate) fn in_report(report: &Document) -> Vec<String> {
             "resource" => facts.push(describe_primitive(report, element)),
             "failure" => facts.push(describe_failure(report, element)),
             "ticket" => {
-                facts.push(format!("ticket {} {} {}", field("id"), field("status") == "granted", field("standby")))
+                facts.push(format!("ticket {} {} {}", field("id"), field("status") == "granted", field("standby")));
             }
             _ => {}
         }

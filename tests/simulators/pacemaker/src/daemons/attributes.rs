@@ -163,7 +163,7 @@ impl Cluster {
             Purpose::Wipe if is_lost => self.wipe_attributes(node),
             Purpose::Wipe => self.start_attributes_machine(node, None),
             Purpose::Write => {
-                self.drive_attributes(node, |machine, now| machine.handle_write_result(result.map(drop), now))
+                self.drive_attributes(node, |machine, now| machine.handle_write_result(result.map(drop), now));
             }
             Purpose::Delete => {}
             Purpose::Values | Purpose::Nodes(_) if is_lost => self.query_status_for_attributes(node),
@@ -174,7 +174,7 @@ impl Cluster {
             Purpose::Nodes(values) => {
                 let nodes = result.ok().flatten();
                 self.drive_attributes(node, |machine, now| {
-                    machine.handle_status(values.as_deref(), nodes.as_ref(), now)
+                    machine.handle_status(values.as_deref(), nodes.as_ref(), now);
                 });
             }
         }

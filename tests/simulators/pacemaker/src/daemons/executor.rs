@@ -70,7 +70,7 @@ impl Cluster {
     pub(super) fn connect_to_executor(&mut self, node: usize) -> (Client<executor::Session, u32>, Greeting) {
         let (id, uuid) = self.open_connection(node, Part::Controller, Part::Executor);
         self.drive_executor(node, |executor, _| {
-            executor.connect(id, ClientIdentity { uuid, pid: 1, privileged: true })
+            executor.connect(id, ClientIdentity { uuid, pid: 1, privileged: true });
         });
 
         let mut session = executor::Session::local(executor_settings(self.nodes[node].release));

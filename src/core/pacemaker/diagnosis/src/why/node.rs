@@ -103,7 +103,7 @@ impl Inquiry<'_> {
                     found.push(departure(own.at, format!("{own} at {}.", clock(own.at)), Some(witnesses)));
                 }
                 Fact::Gap(Some(_)) if is_local && presence == Some(Presence::Stopped) => {
-                    presence = Some(Presence::Online)
+                    presence = Some(Presence::Online);
                 }
                 Fact::Gap(Some(begin))
                     if (is_local || is_offline)

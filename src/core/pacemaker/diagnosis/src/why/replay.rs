@@ -78,7 +78,10 @@ impl Reader<'_> {
             };
             let Some(Present { names, status, rsc }) = Present::of(input, self.name) else {
                 // It has not been created yet, or has been removed already.
-                if self.replay.is_known { break } else { continue }
+                if self.replay.is_known {
+                    break;
+                }
+                continue;
             };
             self.replay.is_known = true;
 
