@@ -31,6 +31,6 @@ pub use schedule::{
     MemoryLockError, highest_rr_priority, lock_memory, move_to_root_cgroup, round_robin, set_group_priority,
 };
 pub use spool::Spool;
-pub use state_file::store_file;
+pub use state_file::{read_untrusted_file, store_file};
 pub use syslog::Syslog;
 pub use time::{LocalTime, format_time, local_time, local_time_at, log_time, text_of_time};

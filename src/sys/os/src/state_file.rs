@@ -1,12 +1,33 @@
-//! Stores small files. A crash can neither truncate nor lose them.
+//! Stores and reads small files. A crash can neither truncate nor lose them.
 
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, Write};
+use std::io::{self, ErrorKind, Read, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
 /// Number of bytes that a disk writes completely or not at all.
 const SECTOR: usize = 512;
+/// Maximum size in bytes of a file that [`read_untrusted_file`] accepts.
+const UNTRUSTED_MAX: u64 = 64 << 20;
+
+/// Returns the content of a file in a directory that a less privileged user can write; nothing if the file is missing. Refuses a
+/// symbolic link, anything but a regular file, and more than 64 MiB.
+pub fn read_untrusted_file(path: &Path) -> io::Result<Vec<u8>> {
+    let file = match OpenOptions::new().read(true).custom_flags(libc::O_NOFOLLOW | libc::O_NONBLOCK).open(path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+        other => other?,
+    };
+    // A FIFO without a writer would pass for an empty file.
+    if !file.metadata()?.is_file() {
+        return Err(io::Error::other("it is not a regular file"));
+    }
+
+    let mut content = Vec::new();
+    if file.take(UNTRUSTED_MAX + 1).read_to_end(&mut content)? as u64 > UNTRUSTED_MAX {
+        return Err(ErrorKind::FileTooLarge.into());
+    }
+    Ok(content)
+}
 
 /// Replaces a file. Once this returns, the new content survives a crash if the disk can sync; until then, the old content does.
 /// An existing file with a counter or the like can also be replaced on a full disk.
@@ -20,7 +41,7 @@ pub fn store_file(directory: &Path, name: &str, mode: u32, content: &[u8]) -> io
 fn overwrite(path: &Path, content: &[u8]) -> io::Result<()> {
     let mut file = OpenOptions::new().write(true).open(path)?;
     if content.len() > SECTOR || file.metadata()?.len() > content.len() as u64 {
-        return Err(io::ErrorKind::Unsupported.into());
+        return Err(ErrorKind::Unsupported.into());
     }
 
     file.write_all(content)?;

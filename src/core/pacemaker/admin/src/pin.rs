@@ -219,6 +219,20 @@ pub fn are_obeyed(status: &Status, pins: &[Pin<'_>]) -> bool {
     })
 }
 
+/// Returns a copy of the CIB with new pins in place of those that they replace.
+///
+/// # Errors
+/// The CIB has no section for constraints. The schema demands one, so ACLs hide it.
+pub fn with_pins(status: &Status, pins: &[Pin<'_>]) -> Result<Document, &'static str> {
+    let section = status.input.section("constraints").ok_or("this user may not read the constraints")?;
+    let mut cib = status.input.cib.clone();
+    replaced_by(status, pins).for_each(|old| old.remove_from(&mut cib));
+    for constraint in pins.iter().map(|pin| pin.constraint("Promoted")) {
+        cib.insert_copy(section, None, &constraint, constraint.root());
+    }
+    Ok(cib)
+}
+
 /// Checks that pins move their resource, and that it stays there without them.
 ///
 /// # Errors
@@ -227,14 +241,8 @@ pub fn check_temporary(status: &Status, pins: &[Pin<'_>]) -> Result<(), &'static
     if StoredPin::all(status).any(|old| old.pin.is_ban && pins.iter().any(|new| new.id() == old.pin.id())) {
         return Err("it is banned from its node already");
     }
-    let moved = forecast::after(status, |cib| {
-        replaced_by(status, pins).for_each(|old| old.remove_from(cib));
-        for (constraint, section) in
-            pins.iter().filter_map(|pin| Some((pin.constraint("Promoted"), status.input.section("constraints")?)))
-        {
-            cib.insert_copy(section, None, &constraint, constraint.root());
-        }
-    });
+    let pinned = with_pins(status, pins)?;
+    let moved = forecast::after(status, |cib| *cib = pinned);
     if !are_obeyed(&moved, pins) {
         return Err("it would not run on the new node; see crm_simulate --explain");
     }

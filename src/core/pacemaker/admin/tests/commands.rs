@@ -50,6 +50,17 @@ fn a_temporary_move_needs_a_resource_that_moves_and_stays() {
 }
 
 #[test]
+fn a_temporary_move_is_refused_if_the_constraints_are_hidden() {
+    let input = settled("resource-stickiness", "60").input;
+    let mut cib = input.cib.clone();
+    cib.remove(input.section("constraints").unwrap());
+
+    let pin = Pin { resource: "group", node: "n2", is_ban: false, is_promotion: false, end: None };
+    let hidden = Status::read(Input::new(cib, input.now, input.release));
+    assert_eq!(check_temporary(&hidden, &[pin]), Err("this user may not read the constraints"));
+}
+
+#[test]
 fn only_a_clone_on_one_node_is_restarted_by_a_ban() {
     let status = settled("is-managed", "true");
     let [a, clone] = ["a", "clone"].map(|id| status.resources.find_for_user(id).unwrap());
