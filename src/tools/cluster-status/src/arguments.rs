@@ -35,7 +35,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "ADDRESS:PORT", default_value = "127.0.0.1:9664")]
     pub(crate) metrics: SocketAddr,
     /// The directory of the service's journal, latest check and known defects.
-    #[arg(long, global = true, value_name = "FOLDER", default_value = paths::JOURNAL)]
+    #[arg(long, global = true, value_name = "DIRECTORY", default_value = paths::JOURNAL)]
     pub(crate) journal: PathBuf,
 }
 
@@ -66,7 +66,7 @@ pub(crate) enum Question {
         #[arg(long, value_name = "FILE")]
         current: Option<PathBuf>,
     },
-    /// Why did it move? Tells the story of a resource's last stop or move, or of a node's last loss or fencing.
+    /// Why did it move? Explains a resource's last stop or move, or a node's last loss or fencing.
     Why {
         /// The id of a primitive, group, clone or bundle, or the name of a node.
         #[arg(value_name = "RESOURCE|NODE")]
@@ -74,8 +74,8 @@ pub(crate) enum Question {
         /// Leave out what happened after this time, such as 03:15 or "2026-12-24 03:15:00".
         #[arg(long, value_name = "TIME", value_parser = parse_time)]
         at: Option<i64>,
-        /// A folder with the scheduler's inputs to read instead of this node's journal and inputs.
-        #[arg(long, value_name = "FOLDER")]
+        /// A directory with the scheduler's inputs to read instead of this node's journal and inputs.
+        #[arg(long, value_name = "DIRECTORY")]
         inputs: Option<PathBuf>,
     },
     /// Why is it there? Shows what the scores of a resource consist of.

@@ -1,10 +1,7 @@
 //! Exchanges observations with the services on other nodes, through a private node attribute.
 
-use crate::{
-    cibs,
-    daemons::{read_attribute, write_attribute},
-    journal,
-};
+use crate::{cibs, daemons::Attributes, journal};
+use core_diagnosis::Answer;
 use core_messages::attributes::Values;
 use core_secrets::Quoter;
 use std::time::Duration;
@@ -17,11 +14,19 @@ const INTERVAL: Duration = Duration::from_secs(4);
 
 /// Publishes this node's bulletin and reads those of its peers, for ever. `local_name` returns the node's name once it is known.
 pub(crate) async fn exchange(journal: &journal::Shared, local_name: impl Fn() -> Option<String>) {
+    loop {
+        let _ignored = exchange_until_error(journal, &local_name).await; // the verdict reports a daemon that does not answer
+        sleep(INTERVAL).await;
+    }
+}
+
+async fn exchange_until_error(journal: &journal::Shared, local_name: impl Fn() -> Option<String>) -> Answer<()> {
+    let daemon = Attributes::connect().await?;
     let mut known = Values::new();
     loop {
         sleep(INTERVAL).await;
         let Some(local) = &local_name() else { continue };
-        let Ok(values) = read_attribute(ATTRIBUTE).await else { continue };
+        let values = daemon.read(ATTRIBUTE).await?;
         let (own, peers): (Values, Values) = values.into_iter().partition(|(node, _)| node.eq_ignore_ascii_case(local));
 
         for (peer, bulletin) in peers.iter().filter(|value| !known.contains(value)) {
@@ -41,7 +46,7 @@ pub(crate) async fn exchange(journal: &journal::Shared, local_name: impl Fn() ->
         // The daemons drop the values of a node that leaves, even if it only was in another partition.
         let bulletin = journal.lock().journal.bulletin();
         if own.iter().all(|(_, value)| value.as_ref() != Some(&bulletin)) {
-            let _ignored = write_attribute(ATTRIBUTE, &bulletin, local, false).await; // the next round tries again
+            daemon.write(ATTRIBUTE, &bulletin, local, false).await?;
         }
     }
 }

@@ -4,12 +4,12 @@ use crate::daemons::{BUFFER, NAME, ask, silence_of};
 use core_cib::schema::{Acceptance, Schemas};
 use core_cib_model::values::DateTime;
 use core_diagnosis::{Answer, Silence, Source};
+use core_messages::cib::UNSAVED;
 use core_status::Input;
 use core_types::leading_integer;
 use core_xml::{Document, Version};
-use pacemaker_client::cib::{AsyncClient, Error, Section, socket};
+use pacemaker_client::cib::{AsyncClient, CallOptions, Command, Error, Mismatch, Operation, socket};
 use std::path::Path;
-use sys_pacemaker_daemon::Cib;
 use sys_xml::Folder;
 
 /// Returns the scheduler's input for the host's release, or for the cluster's if that is newer. It plans as the CIB's DC does.
@@ -40,25 +40,23 @@ pub(crate) fn recorded_input(cib: Document) -> Input {
 
 /// Returns the CIB of the running cluster as it is stored.
 pub(crate) async fn query() -> Answer<Document> {
-    let talk = async {
-        let whole =
-            async { AsyncClient::connect_with(socket::COMMANDS, BUFFER, NAME).await?.query(Section::All).await };
-        whole.await.map_err(|error| match error {
-            Error::Connection(error) => silence_of(error),
-            other => Silence::Failed(other.to_string()),
-        })
-    };
-    ask(Source::Cib, talk).await
+    Ok(query_with_write_failure().await?.0)
 }
 
-/// Returns why the CIB manager's last write has failed.
-pub(crate) async fn write_failure() -> Answer<Option<String>> {
+/// Does the same as [`query`], and also returns why the CIB manager's last write has failed.
+pub(crate) async fn query_with_write_failure() -> Answer<(Document, Option<String>)> {
     let talk = async {
-        let cib =
-            Cib::connect(NAME, BUFFER).await.ok_or(Silence::Failed("a second connection has failed".to_owned()))?;
-        cib.write_failure().await.map_err(|code| Silence::Failed(format!("error {code}")))
+        let manager = AsyncClient::connect_with(socket::COMMANDS, BUFFER, NAME).await?;
+        let reply = manager.call(Command::new(Operation::Query, CallOptions::SCOPE_LOCAL)).await?;
+        reply.check()?;
+        let failure = reply.message().attribute(reply.message().root(), UNSAVED).map(str::to_owned);
+        Ok((reply.output().ok_or(Mismatch::NoOutput)?, failure))
     };
-    ask(Source::Cib, talk).await
+    let explain = |error| match error {
+        Error::Connection(error) => silence_of(error),
+        other => Silence::Failed(other.to_string()),
+    };
+    ask(Source::Cib, async { talk.await.map_err(explain) }).await
 }
 
 /// Returns the CIB that the CIB manager has last saved. It is empty if there is none, or if this user may not read it.
@@ -126,7 +124,7 @@ impl Upgrader {
         let (cib, path) =
             (if cib.is_named(cib.root(), "configuration") { self.complete(&cib) } else { cib }, path.display());
         if !cib.is_named(cib.root(), "cib") {
-            return Err(format!("{path} is no CIB. Save one with: cibadmin --query > FILE"));
+            return Err(format!("{path} is not a CIB. Save one with: cibadmin --query > FILE"));
         }
         if self.0.is_valid(&cib) {
             return Ok(self.upgrade(cib));

@@ -7,7 +7,8 @@ use crate::{
     fence_log::{logged_runs, recorded_runs},
     incidents::Listing,
     journal::StoredJournal,
-    json, preflight,
+    json::{self, forecasts, history},
+    preflight,
     questions::{self, Checked, Planned},
     report::{self, Report},
     surroundings::{self, Cluster},
@@ -28,17 +29,12 @@ use std::{
 /// Shows the progress of work that takes longer than a second, if standard error is a terminal.
 struct Meter {
     next: Instant,
-    is_terminal: bool,
     is_shown: bool,
 }
 
 impl Meter {
     fn new() -> Meter {
-        Meter {
-            next: Instant::now() + Duration::from_secs(1),
-            is_terminal: io::stderr().is_terminal(),
-            is_shown: false,
-        }
+        Meter { next: Instant::now() + Duration::from_secs(1), is_shown: false }
     }
 
     /// Shows how far some work is. Without any work, it clears the line.
@@ -46,7 +42,7 @@ impl Meter {
         if all == 0 && std::mem::take(&mut self.is_shown) {
             sys_os::print_error("\r\u{1b}[K");
         }
-        if all == 0 || !self.is_terminal || Instant::now() < self.next {
+        if all == 0 || Instant::now() < self.next || !io::stderr().is_terminal() {
             return;
         }
         sys_os::print_error(format_args!("\r\u{1b}[K{what}: {done} of {all}"));
@@ -63,10 +59,9 @@ impl Drop for Meter {
 
 /// Returns a report of the cluster as it is now.
 pub(crate) async fn report_once(upgrader: &Upgrader, arguments: &Arguments) -> Report {
-    let (Cluster { cib, corosync, survey }, unsaved) =
-        tokio::join!(Cluster::ask(&arguments.journal), cibs::write_failure());
-    let (cib, unsaved) = match cib.and_then(|cib| Ok((upgrader.upgrade(cib), unsaved?))) {
-        Ok(answers) => answers,
+    let Cluster { cib, unsaved, corosync, survey } = Cluster::ask(&arguments.journal).await;
+    let cib = match cib {
+        Ok(cib) => upgrader.upgrade(cib),
         Err(problem) => return Report::of_problem(&problem, Some(&survey), corosync),
     };
 
@@ -76,9 +71,13 @@ pub(crate) async fn report_once(upgrader: &Upgrader, arguments: &Arguments) -> R
         runs = recorded_runs(&StoredJournal::read(&arguments.journal).journal);
         runs.extend(logged_runs(fencing, &cib, &corosync::local_name(corosync.as_ref())));
     }
-    let input = cibs::input_of(cib.clone(), sys_cib::now());
-    let risks = questions::find_risks(input, &survey, &arguments.journal, arguments.json && !arguments.plugin).await;
-    Report::of(cib, sys_cib::now(), &survey, &runs, corosync, unsaved.as_deref()).with_risks(&risks)
+
+    // A check of this command's own runs on other threads, while this one makes the report.
+    let input = cibs::input_of(cib, sys_cib::now());
+    let risks = questions::find_risks(input.clone(), &survey, &arguments.journal, arguments.json && !arguments.plugin);
+    let report = async { Report::of(input, &survey, &runs, corosync, unsaved.as_deref()) };
+    let (risks, report) = tokio::join!(biased; risks, report);
+    report.with_risks(&risks)
 }
 
 /// Returns the cluster in a file, or else the running one, with its surroundings. A file of the running cluster has those of that.
@@ -108,23 +107,22 @@ pub(crate) async fn answer(
     question: &Question,
     arguments: &Arguments,
     upgrader: &Upgrader,
-    terminal: Terminal,
 ) -> Result<(String, u8), String> {
     let (mut meter, is_json) = (Meter::new(), arguments.json);
-    let journal = &arguments.journal;
+    let (journal, terminal) = (&arguments.journal, Terminal::new());
     let progress = &mut |what: &str, done, all| meter.show(what, done, all);
     match question {
         Question::Check { file } => {
             let (input, surroundings) = read_cluster(upgrader, file.as_deref(), journal).await?;
             let checked = Checked::of(&questions::check(input, &surroundings, "Simulating faults", progress));
-            let text = if is_json { json::line(&json::check(&checked)) } else { terminal.check(&checked) };
+            let text = if is_json { json::line(&forecasts::check(&checked)) } else { terminal.check(&checked) };
             Ok((text, checked.severity().code()))
         }
         Question::Verify => {
             let _lock = verify::lock()?;
             let (input, surroundings) = read_cluster(upgrader, None, journal).await?;
             let verified = verify::run(input, surroundings, journal).await?;
-            let text = if is_json { json::line(&json::verify(&verified)) } else { terminal.verify(&verified) };
+            let text = if is_json { json::line(&forecasts::verify(&verified)) } else { terminal.verify(&verified) };
             Ok((text, verified.severity().code()))
         }
         Question::Preview { file, standby, max_disruptions, current } => {
@@ -143,11 +141,11 @@ pub(crate) async fn answer(
             // The plan is ready long before the checks.
             if !is_json {
                 progress("", 0, 0);
-                sys_os::print(terminal.plan(&planned, exceeded));
+                sys_os::print(Terminal::new().plan(&planned, exceeded));
             }
             let previewed = planned.check(&surroundings, progress);
             let text = if is_json {
-                json::line(&json::preview(&planned, &previewed))
+                json::line(&forecasts::preview(&planned, &previewed))
             } else {
                 terminal.preview(&planned, &previewed)
             };
@@ -162,7 +160,7 @@ pub(crate) async fn answer(
             }
             why.answer(|found| {
                 let text = if is_json {
-                    json::line(&json::why(resource, found))
+                    json::line(&history::why(resource, found))
                 } else {
                     terminal.paragraphs(&found.tell(&clock))
                 };
@@ -171,30 +169,25 @@ pub(crate) async fn answer(
         }
         Question::Preflight(options) => {
             let found = preflight::run(options, upgrader, progress).await?;
-            let text = if is_json { json::line(&json::preflight(&found)) } else { terminal.preflight(&found) };
-            Ok((text, found.severity().code()))
+            let text = if is_json { json::line(&found) } else { terminal.preflight(&found) };
+            Ok((text, found.verdict.code()))
         }
         Question::Explain { resource, file } => {
             let cib = match file {
                 Some(path) => upgrader.accept(cibs::read(path)?, path)?,
                 None => upgrader.upgrade(cibs::query().await.map_err(|missing| missing.to_string())?),
             };
-            let (summary, scores) = report::explain(recorded_input(cib), resource)
-                .ok_or_else(|| format!("The configuration has no resource {resource}"))?;
-            let text = if is_json {
-                json::line(&serde_json::json!({ "resource": resource, "summary": summary, "text": scores }))
-            } else {
-                terminal.paragraphs(&summary.lines().chain(scores.lines()).map(str::to_owned).collect::<Vec<_>>())
-            };
-            Ok((text, 0))
+            let scores = report::explain(recorded_input(cib), resource)?;
+            let lines: Vec<String> = scores.summary.lines().chain(scores.text.lines()).map(str::to_owned).collect();
+            Ok((if is_json { json::line(&scores) } else { terminal.paragraphs(&lines) }, 0))
         }
         Question::Incidents { id } => {
             let stored = StoredJournal::read(journal);
             let listing = Listing::of(&stored);
             let text = match (id.map(|id| listing.find(id)).transpose()?, is_json) {
-                (None, true) => json::line(&json::incidents(&listing)),
+                (None, true) => json::line(&history::incidents(&listing)),
                 (None, false) => terminal.paragraphs(&listing.lines()),
-                (Some(incident), true) => json::line(&json::timeline(incident, listing.now)),
+                (Some(incident), true) => json::line(&history::timeline(incident, listing.now)),
                 (Some(incident), false) => terminal.paragraphs(&listing.lines_of(incident)),
             };
             Ok((text, (id.is_none() && !listing.remarks.is_empty()).into()))

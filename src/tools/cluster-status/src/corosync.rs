@@ -95,14 +95,11 @@ fn read_facts(map: &Cmap<()>, votes: Votes) -> core_diagnosis::Corosync {
     let time = |millis: u32| Duration::from_millis(millis.into());
     let has_link = |number: &usize| map.text(&format!("nodelist.node.0.ring{number}_addr")).is_some();
     let has_device = map.text("quorum.device.model").is_some();
+    let timeouts = ["token", "consensus"].map(|name| millis(&format!("runtime.config.totem.{name}")));
     core_diagnosis::Corosync {
         votes,
         links: (0..INTERFACE_MAX).filter(has_link).count(),
-        detection: ["token", "consensus"]
-            .iter()
-            .filter_map(|name| millis(&format!("runtime.config.totem.{name}")))
-            .map(time)
-            .sum(),
+        detection: timeouts.into_iter().flatten().map(time).sum(),
         device_sync: has_device.then(|| time(millis("quorum.device.sync_timeout").unwrap_or(QDEVICE_SYNC_TIMEOUT))),
         ..Default::default()
     }
@@ -121,10 +118,8 @@ pub(crate) fn silence_of(error: CsError) -> Silence {
 pub(crate) async fn read() -> Answer<Corosync> {
     let talk = async {
         loop {
-            match spawn_blocking(|| Session::connect()?.read())
-                .await
-                .map_err(|error| Silence::Failed(error.to_string()))?
-            {
+            let outcome = spawn_blocking(|| Session::connect()?.read()).await;
+            match outcome.map_err(|error| Silence::Failed(error.to_string()))? {
                 Err(CsError::TryAgain) => tokio::time::sleep(Duration::from_millis(100)).await,
                 state => return state.map_err(silence_of),
             }
@@ -229,7 +224,7 @@ impl Session {
             tie_breaker: read_tie_breaker(map, ids).map(|id| id.to_string()),
         };
 
-        let keys = map.keys(NetworkFault::PREFIX).unwrap_or_default();
+        let keys = map.keys(NetworkFault::PREFIX)?;
         let mut state = Corosync {
             is_quorate: self.membership.is_quorate,
             ring: self.membership.ring.to_string(),

@@ -44,7 +44,7 @@ pub(crate) async fn ask<T>(source: Source, talk: impl Future<Output = Result<T, 
 
 /// Returns whether this is a remote node, and whether each of its daemons responds. Only a daemon's main loop accepts a
 /// connection, so that is the test that pacemakerd uses, too.
-pub(crate) async fn greet_all(has_dc: bool) -> (bool, [Answer<()>; 4]) {
+pub(crate) async fn greet_all(has_dc: impl Future<Output = bool>) -> (bool, [Answer<()>; 4]) {
     let greet =
         |source, socket| ask(source, async move { Connection::connect(socket, 0).await.map(drop).map_err(silence_of) });
     let launcher = async {
@@ -68,10 +68,10 @@ pub(crate) async fn greet_all(has_dc: bool) -> (bool, [Answer<()>; 4]) {
 }
 
 /// Asks the DC through this node's controller. The request is no ping, because each of those leaves a notice in the DC's log.
-async fn ask_controller(has_dc: bool) -> Answer<()> {
+async fn ask_controller(has_dc: impl Future<Output = bool>) -> Answer<()> {
     let connect = || controller::AsyncClient::connect(ANSWER_TIMEOUT);
     let mut daemon = ask(Source::Controller, async { connect().await.map_err(silence_of) }).await?;
-    if !has_dc {
+    if !has_dc.await {
         return Ok(());
     }
 
@@ -93,37 +93,41 @@ async fn ask_controller(has_dc: bool) -> Answer<()> {
     ask(Source::Dc, talk).await
 }
 
-/// Has a conversation with the attribute daemon.
-async fn ask_attributes<T>(
-    talk: impl AsyncFnOnce(attributes::AsyncClient) -> Result<T, attributes::Error>,
-) -> Answer<T> {
-    let connected = async { talk(attributes::AsyncClient::connect_with(BUFFER, ANSWER_TIMEOUT).await?).await };
-    let explained = async {
-        connected.await.map_err(|error| match error {
-            attributes::Error::Connection(error) => silence_of(error),
-            other => Silence::Failed(other.to_string()),
-        })
+/// Waits for the attribute daemon.
+async fn ask_attributes<T>(talk: impl Future<Output = Result<T, attributes::Error>>) -> Answer<T> {
+    let explain = |error| match error {
+        attributes::Error::Connection(error) => silence_of(error),
+        other => Silence::Failed(other.to_string()),
     };
-    ask(Source::Attributes, explained).await
+    ask(Source::Attributes, async { talk.await.map_err(explain) }).await
 }
 
-/// Returns the values of a node attribute. One that no node has set has none.
-pub(crate) async fn read_attribute(name: &str) -> Answer<Values> {
-    ask_attributes(async |daemon| daemon.query(name, None).await).await
-}
+/// A connection to the attribute daemon.
+pub(crate) struct Attributes(attributes::AsyncClient);
 
-/// Sets a private attribute of a node. It never reaches the CIB, so it causes no transition.
-pub(crate) async fn write_attribute(name: &str, value: &str, node: &str, is_remote: bool) -> Answer<()> {
-    let change = Change {
-        task: Some(Task::Update),
-        name: Some(name.to_owned()),
-        value: Some(value.to_owned()),
-        host: Some(node.to_owned()),
-        is_private: true,
-        is_remote,
-        ..Change::default()
-    };
-    ask_attributes(async |daemon| daemon.update(&[change], None).await).await
+impl Attributes {
+    pub(crate) async fn connect() -> Answer<Attributes> {
+        ask_attributes(attributes::AsyncClient::connect_with(BUFFER, ANSWER_TIMEOUT)).await.map(Attributes)
+    }
+
+    /// Returns the values of a node attribute. One that no node has set has none.
+    pub(crate) async fn read(&self, name: &str) -> Answer<Values> {
+        ask_attributes(self.0.query(name, None)).await
+    }
+
+    /// Sets a private attribute of a node. It never reaches the CIB, so it causes no transition.
+    pub(crate) async fn write(&self, name: &str, value: &str, node: &str, is_remote: bool) -> Answer<()> {
+        let change = Change {
+            task: Some(Task::Update),
+            name: Some(name.to_owned()),
+            value: Some(value.to_owned()),
+            host: Some(node.to_owned()),
+            is_private: true,
+            is_remote,
+            ..Change::default()
+        };
+        ask_attributes(self.0.update(&[change], None)).await
+    }
 }
 
 /// Returns the fencer's history, the newest first.

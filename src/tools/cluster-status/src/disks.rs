@@ -2,10 +2,9 @@
 //!
 //! The web service may open no disk. It gets sbd's timeouts from [`serve_sbd`], which reads nothing from its clients.
 
-use crate::drbd::resources_in;
+use crate::drbd::Drbd;
 use core_diagnosis::Variables;
 use core_types::paths;
-use serde_json::Value;
 use std::{
     collections::HashMap,
     fs::File,
@@ -38,7 +37,7 @@ const SPLIT_BRAINS: (&str, &str) = ("/var/run/drbd/splitbrain", "drbd-split-brai
 /// Time limit for a tool. A disk that needs longer counts as broken.
 const TOOL_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time for which an answer is used again, so that many requests do not start many processes.
-pub(crate) const CACHE_TIME: Duration = Duration::from_secs(5);
+const CACHE_TIME: Duration = Duration::from_secs(5);
 
 /// What was found, or `None` if that failed, and the time that it took.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -49,15 +48,6 @@ pub(crate) struct Answer<T> {
 
 /// A device of sbd: its path, and the timeouts `watchdog` and `msgwait` in seconds if it can be read.
 pub(crate) type Device = (String, Option<[u32; 2]>);
-
-/// The state of DRBD.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct Drbd {
-    /// The resources, as `drbdsetup status --json` prints them.
-    pub(crate) resources: Vec<Value>,
-    /// Resources and volumes with a split-brain.
-    pub(crate) split_brains: Vec<[String; 2]>,
-}
 
 /// The state of all disks. What is not installed is `None`.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -72,31 +62,41 @@ pub(crate) struct Disks(Mutex<Reader>);
 
 #[derive(Debug, Default)]
 struct Reader {
-    last: Option<(Instant, State)>,
+    last: State,
+    /// When its parts were read.
+    sbd_read_at: Option<Instant>,
+    drbd_read_at: Option<Instant>,
     /// Tools that did not end in time, by what they read. They are not started again before that.
     hanging: HashMap<String, JoinHandle<Option<Vec<u8>>>>,
 }
 
 impl Disks {
-    /// Returns the state of sbd's devices and of DRBD. Runs their tools only if the last result is older than `age_max`.
-    pub(crate) async fn state(&self, age_max: Duration) -> State {
+    /// Returns the state of sbd's devices. Reads them only if the last result is older than `age_max`.
+    pub(crate) async fn sbd(&self, age_max: Duration) -> Option<Answer<Vec<Device>>> {
         let mut reader = self.0.lock().await;
-        if let Some((at, state)) = &reader.last
-            && at.elapsed() < age_max
-        {
-            return state.clone();
-        }
-
-        let mut sbd = reader.read_sbd().await;
-        if let Some(denied) = sbd.as_mut().filter(|answer| answer.found.is_none()) {
+        if reader.sbd_read_at.is_none_or(|at| at.elapsed() >= age_max) {
             let begin = Instant::now();
-            denied.found = timeout(SBD_TIMEOUT, spawn_blocking(ask_for_sbd)).await.ok().and_then(Result::ok).flatten();
-            denied.took += begin.elapsed();
+            let mut sbd = reader.read_sbd().await;
+            if let Some(denied) = sbd.as_mut().filter(|answer| answer.found.is_none()) {
+                denied.found =
+                    timeout(SBD_TIMEOUT, spawn_blocking(ask_for_sbd)).await.ok().and_then(Result::ok).flatten();
+                denied.took = begin.elapsed();
+            }
+            reader.last.sbd = sbd;
+            reader.sbd_read_at = Some(Instant::now());
         }
+        reader.last.sbd.clone()
+    }
 
-        let state = State { sbd, drbd: reader.read_drbd().await };
-        reader.last = Some((Instant::now(), state.clone()));
-        state
+    /// Returns the state of sbd's devices and of DRBD.
+    pub(crate) async fn state(&self) -> State {
+        self.sbd(CACHE_TIME).await;
+        let mut reader = self.0.lock().await;
+        if reader.drbd_read_at.is_none_or(|at| at.elapsed() >= CACHE_TIME) {
+            reader.last.drbd = reader.read_drbd().await;
+            reader.drbd_read_at = Some(Instant::now());
+        }
+        reader.last.clone()
     }
 }
 
@@ -126,12 +126,12 @@ fn ask_for_sbd() -> Option<Vec<Device>> {
 
 impl Reader {
     /// Reads the timeouts of each configured device. Returns `None` if sbd or its configuration is missing. The answer is
-    /// empty if this user may not open a device.
+    /// empty if this user may not open a device or the configuration.
     async fn read_sbd(&mut self) -> Option<Answer<Vec<Device>>> {
         let begin = Instant::now();
-        let configuration = sbd_configuration()?;
+        let Ok(configuration) = sbd_configuration() else { return Some(Answer::default()) };
         let mut devices = Vec::new();
-        for path in devices_in(&configuration) {
+        for path in devices_in(&configuration?) {
             if File::open(&path).is_err_and(|error| error.kind() == ErrorKind::PermissionDenied) {
                 // the device may be well
                 return Some(Answer { found: None, took: begin.elapsed() });
@@ -150,14 +150,9 @@ impl Reader {
         if !Path::new(DRBDSETUP).exists() {
             return None;
         }
-        let status = self.run_tool(DRBDSETUP, &["status", "--json"]).await;
-        let mut resources = status.and_then(|status| serde_json::from_slice(&status).ok());
-        if resources.is_none() {
-            let events = self.run_tool(DRBDSETUP, &["events2", "--now", "--statistics"]).await;
-            resources = events.map(|events| resources_in(&String::from_utf8_lossy(&events)));
-        }
-        let found =
-            resources.map(|resources| Drbd { resources, split_brains: split_brains(Path::new(SPLIT_BRAINS.0)) });
+        let events = self.run_tool(DRBDSETUP, &["events2", "--now", "--statistics"]).await;
+        let split_brains = split_brains(Path::new(SPLIT_BRAINS.0));
+        let found = events.map(|events| Drbd::parse(&String::from_utf8_lossy(&events), split_brains));
         Some(Answer { found, took: begin.elapsed() })
     }
 
@@ -185,10 +180,21 @@ impl Reader {
     }
 }
 
-/// Returns sbd's configuration, or `None` if it or sbd is missing.
-pub(crate) fn sbd_configuration() -> Option<Variables> {
-    let files: Vec<Vec<u8>> = paths::SBD_CONFIGS.iter().filter_map(|path| std::fs::read(path).ok()).collect();
-    (!files.is_empty() && Path::new(paths::SBD).exists()).then(|| Variables::parse(files))
+/// Returns sbd's configuration, or `None` if it or sbd is missing. The error is a text for users.
+pub(crate) fn sbd_configuration() -> Result<Option<Variables>, String> {
+    if Path::new(paths::SBD).exists() { read_variables(&paths::SBD_CONFIGS) } else { Ok(None) }
+}
+
+/// Returns the variables in those files that exist, or `None` if none does.
+fn read_variables(paths: &[&str]) -> Result<Option<Variables>, String> {
+    let mut files = Vec::new();
+    for path in paths {
+        match std::fs::read(path) {
+            Err(error) if error.kind() == ErrorKind::NotFound => {}
+            content => files.push(content.map_err(|error| format!("{path}: {error}"))?),
+        }
+    }
+    Ok((!files.is_empty()).then(|| Variables::parse(files)))
 }
 
 /// Returns the paths in `SBD_DEVICE`.
@@ -226,6 +232,14 @@ mod tests {
         assert_eq!(devices("\u{feff}# disks\nSBD_DEVICE=/dev/a\n#SBD_DEVICE=/dev/b\n"), "/dev/a");
         assert_eq!(devices("SBD_DEVICE=/dev/a\nSBD_DEVICE='/dev/b;'\n"), "/dev/b");
         assert_eq!(devices("SBD_PACEMAKER=yes\n"), "");
+    }
+
+    #[test]
+    fn an_unreadable_configuration_is_not_a_missing_one() {
+        let directory = tempfile::tempdir().expect("a directory");
+        let path = directory.path().to_string_lossy();
+        assert!(read_variables(&[&format!("{path}/missing")]).is_ok_and(|found| found.is_none()));
+        assert!(read_variables(&[&path]).is_err());
     }
 
     #[test]

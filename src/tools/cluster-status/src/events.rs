@@ -1,7 +1,10 @@
 //! Events of the cluster. Each is one line of JSON.
 
 use core_agents::ocf;
-use core_diagnosis::journal::{self, Entry, Journal, Millis};
+use core_diagnosis::{
+    journal::{self, Entry, Journal, Millis},
+    word,
+};
 use core_messages::fencer::Details;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -25,7 +28,7 @@ pub(crate) enum Event {
     /// The connection to this node's CIB manager is `lost` or `restored`.
     Connection { state: &'static str },
     /// A node has entered a state.
-    Membership { node: String, state: &'static str },
+    Membership { node: String, state: String },
     /// The cluster has another DC, or none.
     Dc {
         #[serde(skip_serializing_if = "Option::is_none")]
@@ -97,11 +100,6 @@ impl Notice {
     pub(crate) fn missed(count: u64) -> Notice {
         Notice { event: Event::Missed { count }, incident: None, time: None }
     }
-
-    /// Returns the notice as a line of JSON. Like all our JSON, it has its keys in alphabetical order.
-    pub(crate) fn line(&self) -> String {
-        crate::json::line(&serde_json::json!(self))
-    }
 }
 
 /// The id that all events of an incident, such as a failover, share. It is the version of the CIB with the first of
@@ -163,7 +161,7 @@ impl Event {
     /// Creates the event of a change of the CIB.
     pub(crate) fn of_change(event: journal::Event) -> Event {
         match event {
-            journal::Event::Membership(node, state) => Event::Membership { node, state: state.name() },
+            journal::Event::Membership(node, state) => Event::Membership { node, state: word(state) },
             journal::Event::Dc(node) => Event::Dc { node },
             journal::Event::Quorum(quorate) => Event::Quorum { quorate },
             journal::Event::Transition { number, controller } => Event::Transition { transition: number, controller },
@@ -205,7 +203,7 @@ impl fmt::Display for Event {
         let text = |field: &Option<String>| field.clone().unwrap_or_default();
         let suffix = |reason: &Option<String>| reason.as_ref().map_or_default(|text| format!(": {text}"));
         match self {
-            Event::Connection { state } => write!(to, "the connection to pacemaker on this node is {state}"),
+            Event::Connection { state } => write!(to, "the connection to Pacemaker on this node is {state}"),
             Event::Membership { node, state } => write!(to, "{node} is {state}"),
             Event::Dc { node: Some(node) } => write!(to, "{node} leads the cluster"),
             Event::Dc { node: None } => write!(to, "no node leads the cluster"),
@@ -227,7 +225,7 @@ impl fmt::Display for Event {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::report::tests::CIB;
+    use crate::{json, report::tests::CIB};
     use core_diagnosis::journal::Finder;
     use core_xml::{Document, Limits};
 
@@ -239,15 +237,16 @@ mod tests {
             Follower(Finder::knowing(&parse(CIB)), CIB.to_owned())
         }
 
+        fn apply(&mut self, patchset: &str) -> Vec<String> {
+            let events = self.0.events_in(&parse(patchset), &parse(&self.1));
+            events.into_iter().map(|event| Event::of_change(event).to_string()).collect()
+        }
+
         /// Replaces a text in the CIB, and returns the events as sentences.
         fn replace(&mut self, old: &str, new: &str) -> Vec<String> {
             assert!(self.1.contains(old), "{old}");
             self.1 = self.1.replacen(old, new, 1);
-            self.0
-                .events_in(&parse("<diff/>"), &parse(&self.1))
-                .into_iter()
-                .map(|event| Event::of_change(event).to_string())
-                .collect()
+            self.apply("<diff/>")
         }
 
         /// Creates elements at a path below the state of a node, and returns the events as sentences.
@@ -255,11 +254,7 @@ mod tests {
             let patchset = format!(
                 "<diff><change operation='create' path=\"/cib/status/node_state[@id='{node}']{path}\">{content}</change></diff>"
             );
-            self.0
-                .events_in(&parse(&patchset), &parse(&self.1))
-                .into_iter()
-                .map(|event| Event::of_change(event).to_string())
-                .collect()
+            self.apply(&patchset)
         }
     }
 
@@ -300,14 +295,14 @@ mod tests {
             delegate: Some("n1".to_owned()),
             client: Some("admin".to_owned()),
         };
-        let line = |event| Notice::new(event, "0.1.5".to_owned(), 9).line();
+        let line = |event| json::line(&Notice::new(event, "0.1.5".to_owned(), 9));
 
         assert_eq!(
             line(fencing).trim_end(),
             r#"{"by":"n1","event":"fencing","for":"admin","incident":"0.1.5","node":"n2","result":"ok","time":9}"#
         );
         assert_eq!(line(Event::Dc { node: None }).trim_end(), r#"{"event":"dc","incident":"0.1.5","time":9}"#);
-        assert_eq!(Notice::missed(3).line().trim_end(), r#"{"count":3,"event":"missed"}"#);
+        assert_eq!(json::line(&Notice::missed(3)).trim_end(), r#"{"count":3,"event":"missed"}"#);
     }
 
     #[test]

@@ -33,7 +33,7 @@ impl<'a> Listing<'a> {
     pub(crate) fn of(stored: &'a StoredJournal) -> Listing<'a> {
         let now = journal::now();
         let remarks = stored.remarks(now);
-        let now = stored.last_seen.filter(|_| !stored.covers(now)).unwrap_or(now);
+        let now = if stored.covers(now) { now } else { stored.last_seen.unwrap_or(now) };
         let events = stored.journal.entries().iter().filter(|entry| !matches!(entry.fact, Fact::Observation(_)));
         let gaps = events.enumerate().filter_map(|(index, entry)| match entry.fact {
             _ if index == 0 => Some((None, entry.at)),
@@ -46,7 +46,7 @@ impl<'a> Listing<'a> {
     /// Returns the incident with an id.
     pub(crate) fn find(&self, id: i64) -> Result<&Incident<'a>, String> {
         let found = self.incidents.iter().find(|incident| incident.id == id);
-        found.ok_or_else(|| format!("The journal of this node has no incident {id}. Each node has ids of its own"))
+        found.ok_or_else(|| format!("The journal of this node has no incident {id}. Incident ids differ between nodes"))
     }
 
     /// Returns the incidents and the gaps with their times, the oldest first.
@@ -65,8 +65,8 @@ impl<'a> Listing<'a> {
     pub(crate) fn describe_downtime(&self, incident: &Incident<'_>) -> String {
         // The users' outage began with the fault, not when the cluster noticed it.
         let mut unnoticed = BTreeMap::new();
-        for own in incident.interruptions.iter().filter(|own| own.fall.is_outage()) {
-            let sum = unnoticed.entry(own.fall.place.resource.as_str()).or_insert(Some(0));
+        for own in incident.interruptions.iter().filter(|own| own.loss.is_outage()) {
+            let sum = unnoticed.entry(own.loss.place.resource.as_str()).or_insert(Some(0));
             *sum = sum.zip(own.unnoticed()).map(|(sum, more): (Millis, _)| sum.saturating_add(more));
         }
         let longest = |resource, least: Millis| Some(least.saturating_add((*unnoticed.get(resource)?)?));

@@ -55,12 +55,12 @@ pub(crate) struct StoredJournal {
 }
 
 impl StoredJournal {
-    /// Reads the journal in a folder. It is empty if there is none.
-    pub(crate) fn read(folder: &Path) -> StoredJournal {
+    /// Reads the journal in a directory. It is empty if there is none.
+    pub(crate) fn read(directory: &Path) -> StoredJournal {
         let mut stored = StoredJournal::default();
         let cib = crate::cibs::saved();
         let quoter = Quoter::new(&cib);
-        for path in FILES.map(|name| folder.join(name)) {
+        for path in FILES.map(|name| directory.join(name)) {
             let problem = match stored.read_file(&path, &quoter) {
                 Ok(None) => continue,
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
@@ -70,7 +70,9 @@ impl StoredJournal {
                 }
                 Ok(Some(Damage::NewerFormat(format))) => {
                     stored.is_foreign = true;
-                    format!("has the format {format} of a later version. Install that version, or move the file away")
+                    format!(
+                        "has format {format}, which needs a later version. Install that version, or move the file away"
+                    )
                 }
             };
             stored.damage.push(format!("The journal {} {problem}.", path.display()));
@@ -138,17 +140,19 @@ impl StoredJournal {
 pub(crate) struct Shared(Arc<Mutex<StoredJournal>>);
 
 impl Shared {
-    /// Reads the journal in a folder, and starts the thread that continues it.
-    pub(crate) fn open(folder: &Path) -> Shared {
-        let mut stored = StoredJournal::read(folder);
-        if let Some(seen) = stored.last_seen.filter(|_| stored.journal.has_ended_abruptly()) {
+    /// Reads the journal in a directory, and starts the thread that continues it.
+    pub(crate) fn open(directory: &Path) -> Shared {
+        let mut stored = StoredJournal::read(directory);
+        if stored.journal.has_ended_abruptly()
+            && let Some(seen) = stored.last_seen
+        {
             let end = stored.journal.entries().last().map_or(seen, |last| last.at.max(seen));
             stored.add(vec![Sign::Halted.noticed_at(end)]);
         }
 
         let shared = Shared(Arc::new(Mutex::new(stored)));
         shared.lock().problems().for_each(|problem| report(problem));
-        let (own, mut writer) = (shared.clone(), Writer { folder: folder.to_owned(), lock: None, marked: None });
+        let (own, mut writer) = (shared.clone(), Writer { directory: directory.to_owned(), lock: None, marked: None });
         thread::spawn(move || {
             own.lock().writer = Some(thread::current());
             loop {
@@ -172,19 +176,17 @@ impl Shared {
         };
         let result =
             if is_foreign { Err(io::Error::other("it has a later format")) } else { writer.append(&lines, last_seen) };
-        let error = result.err().map(|error| {
-            format!(
-                "The journal in {} cannot be written, and is only kept in memory: {error}.",
-                writer.folder.display()
-            )
-        });
+        let place = writer.directory.display();
+        let error = result
+            .err()
+            .map(|error| format!("The journal in {place} cannot be written, and is only kept in memory: {error}."));
         let earlier = {
             let mut stored = self.lock();
             stored.unsaved.insert_str(0, if error.is_some() { &lines } else { "" });
             std::mem::replace(&mut stored.write_error, error.clone())
         };
         if earlier != error {
-            report(error.as_deref().unwrap_or("The journal is written again."));
+            report(error.as_deref().unwrap_or("The journal can be written again."));
         }
     }
 
@@ -213,10 +215,10 @@ fn report(problem: &str) {
     sys_os::print_error(format_args!("cluster-status: {}\n", core_status::printable(problem)));
 }
 
-/// The only program that writes to a folder.
+/// The only program that writes to a directory.
 struct Writer {
-    folder: PathBuf,
-    /// The folder, once it is locked.
+    directory: PathBuf,
+    /// The directory, once it is locked.
     lock: Option<File>,
     /// The time that the file has.
     marked: Option<Millis>,
@@ -225,15 +227,15 @@ struct Writer {
 impl Writer {
     /// Appends all of `lines` or none, and gives the file the time `last_seen`.
     fn append(&mut self, lines: &str, last_seen: Option<Millis>) -> io::Result<()> {
-        let folder = self.lock_folder()?;
+        let directory = self.lock_directory()?;
         if lines.is_empty() && self.marked == last_seen {
             return Ok(());
         }
-        let [older, path] = FILES.map(|name| self.folder.join(name));
+        let [older, path] = FILES.map(|name| self.directory.join(name));
         if fs::metadata(&path).is_ok_and(|file| file.len() >= FILE_MAX as u64) {
             fs::rename(&path, older)?;
         }
-        // root may run the program in a folder of hacluster
+        // root may run the program in a directory of hacluster
         let mut options = File::options();
         let mut file =
             options.read(true).append(true).create(true).mode(0o640).custom_flags(libc::O_NOFOLLOW).open(path)?;
@@ -249,7 +251,7 @@ impl Writer {
         if written.is_err() {
             let _ignored = file.set_len(length); // a part of a line is skipped when it is read
         } else if length == 0 {
-            let _ignored = folder.sync_all(); // the lines must not be written twice
+            let _ignored = directory.sync_all(); // the lines must not be written twice
         }
         self.marked = if written.is_ok() { last_seen } else { self.marked };
         let time = UNIX_EPOCH + Duration::from_millis(self.marked.unwrap_or(0).unsigned_abs());
@@ -257,14 +259,14 @@ impl Writer {
         written
     }
 
-    fn lock_folder(&mut self) -> io::Result<File> {
-        if let Some(folder) = &self.lock {
-            return folder.try_clone();
+    fn lock_directory(&mut self) -> io::Result<File> {
+        if let Some(directory) = &self.lock {
+            return directory.try_clone();
         }
-        DirBuilder::new().recursive(true).mode(0o750).create(&self.folder)?;
-        let folder = File::open(&self.folder)?;
-        folder.try_lock().map_err(|_| io::Error::other("another program keeps it"))?;
-        self.lock.insert(folder).try_clone()
+        DirBuilder::new().recursive(true).mode(0o750).create(&self.directory)?;
+        let directory = File::open(&self.directory)?;
+        directory.try_lock().map_err(|_| io::Error::other("another program has locked it"))?;
+        self.lock.insert(directory).try_clone()
     }
 }
 
@@ -272,17 +274,17 @@ impl Writer {
 mod tests {
     use super::*;
 
-    /// A journal in a new folder, without a thread.
+    /// A journal in a new directory, without a thread.
     struct Trial(Shared, Writer);
 
     impl Trial {
         fn new(name: &str, file: &str) -> Trial {
-            let folder = std::env::temp_dir().join(format!("systole-journal-{name}-{}", std::process::id()));
-            fs::create_dir_all(&folder).expect("a folder");
-            fs::write(folder.join("journal"), file).expect("a file");
+            let directory = std::env::temp_dir().join(format!("systole-journal-{name}-{}", std::process::id()));
+            fs::create_dir_all(&directory).expect("a directory");
+            fs::write(directory.join("journal"), file).expect("a file");
             Trial(
-                Shared(Arc::new(Mutex::new(StoredJournal::read(&folder)))),
-                Writer { folder, lock: None, marked: None },
+                Shared(Arc::new(Mutex::new(StoredJournal::read(&directory)))),
+                Writer { directory, lock: None, marked: None },
             )
         }
 
@@ -290,13 +292,13 @@ mod tests {
             self.0.lock().last_seen = Some(times.end);
             self.0.lock().add(times.map(|at| Entry { at, fact: Fact::Dc(Some("n".repeat(200))) }).collect());
             self.0.save(&mut self.1);
-            StoredJournal::read(&self.1.folder)
+            StoredJournal::read(&self.1.directory)
         }
     }
 
     impl Drop for Trial {
         fn drop(&mut self) {
-            let _ignored = fs::remove_dir_all(&self.1.folder); // the test has ended
+            let _ignored = fs::remove_dir_all(&self.1.directory); // the test has ended
         }
     }
 
@@ -313,8 +315,8 @@ mod tests {
     #[test]
     fn a_later_format_is_left_alone_and_reported() {
         let mut trial = Trial::new("later", "{\"format\":2}\n");
-        assert!(trial.write(1..2).remarks(2).concat().contains("format 2 of a later version"));
-        assert_eq!(fs::read_to_string(trial.1.folder.join("journal")).expect("the file"), "{\"format\":2}\n");
+        assert!(trial.write(1..2).remarks(2).concat().contains("format 2, which needs a later version"));
+        assert_eq!(fs::read_to_string(trial.1.directory.join("journal")).expect("the file"), "{\"format\":2}\n");
         let stored = trial.0.lock();
         assert!(stored.write_error.is_some() && stored.journal.entries().len() == 1);
     }
@@ -330,7 +332,7 @@ mod tests {
     #[test]
     fn what_the_disk_has_missed_becomes_a_gap() {
         let mut trial = Trial::new("missed", "");
-        let other = File::open(&trial.1.folder).expect("the folder");
+        let other = File::open(&trial.1.directory).expect("the directory");
         other.lock().expect("a lock");
         assert!(trial.write(1..50_000).journal.entries().is_empty());
         assert!(trial.0.lock().problems().any(|problem| problem.contains("another program")));

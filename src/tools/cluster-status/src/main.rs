@@ -1,7 +1,7 @@
 //! The program `cluster-status`: shows the state of a cluster in a terminal, as a web page, as metrics and as events, and
 //! answers questions about it. core/pacemaker/diagnosis judges.
 //!
-//! It changes nothing in the cluster, and works with the reference's daemons as well as with Systole's.
+//! It changes nothing in the cluster, and works with upstream's daemons as well as with Systole's.
 #![forbid(unsafe_code)]
 
 mod arguments;
@@ -23,7 +23,7 @@ mod preflight;
 mod processes;
 mod questions;
 mod report;
-mod sentry;
+mod sampler;
 mod server;
 mod stored;
 mod surroundings;
@@ -38,11 +38,7 @@ use cibs::Upgrader;
 use clap::{CommandFactory, Parser};
 use core_diagnosis::Severity;
 use core_status::printable;
-use std::{
-    io::{self, IsTerminal},
-    process::ExitCode,
-    sync::Arc,
-};
+use std::{io, process::ExitCode, sync::Arc};
 use terminal::Terminal;
 use text::time;
 use tokio::{
@@ -83,10 +79,9 @@ async fn run(arguments: &Arguments) -> Result<u8, String> {
         return disks::serve_sbd().await.map(|()| 0).map_err(explain);
     }
 
-    let terminal = Terminal { has_colours: io::stdout().is_terminal() && std::env::var_os("NO_COLOR").is_none() };
     let upgrader = Upgrader::open()?;
     if let Some(question) = &arguments.question {
-        let (text, code) = commands::answer(question, arguments, &upgrader, terminal).await?;
+        let (text, code) = commands::answer(question, arguments, &upgrader).await?;
         sys_os::print(text);
         return Ok(code);
     }
@@ -95,7 +90,11 @@ async fn run(arguments: &Arguments) -> Result<u8, String> {
         if arguments.plugin && !arguments.json {
             sys_os::print(Terminal::plugin_line(&report.verdict));
         }
-        sys_os::print(if arguments.json { json::line(&json::state(&report)) } else { terminal.overview(&report) });
+        sys_os::print(if arguments.json {
+            json::line(&json::state(&report))
+        } else {
+            Terminal::new().overview(&report)
+        });
         return Ok(if arguments.plugin { report.verdict.severity().code() } else { report.problem.is_some().into() });
     }
     let journal = if arguments.serve { journal::Shared::open(&arguments.journal) } else { journal::Shared::default() };
@@ -124,7 +123,7 @@ async fn print_events(viewer: &Viewer, is_json: bool) {
             Err(RecvError::Closed) => return,
         };
         if is_json {
-            sys_os::print(notice.line());
+            sys_os::print(json::line(&*notice));
         } else {
             let at = time(sys_cib::now().timestamp());
             sys_os::print(format!("{at} {}\n", printable(&notice.event.to_string())));
@@ -136,7 +135,7 @@ async fn print_events(viewer: &Viewer, is_json: bool) {
 async fn serve(arguments: &Arguments, watcher: &Watcher, viewer: Viewer) -> io::Result<()> {
     let context = |name: String| move |error: io::Error| io::Error::new(error.kind(), format!("{name}: {error}"));
     let metrics = TcpListener::bind(arguments.metrics).await.map_err(context(arguments.metrics.to_string()))?;
-    let corosync = sentry::start(viewer.journal.clone());
+    let corosync = sampler::start(viewer.journal.clone());
     let pages = server::pages(viewer.clone());
     let page = async {
         match &arguments.socket {

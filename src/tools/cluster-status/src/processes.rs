@@ -1,6 +1,7 @@
 //! Notices that pacemakerd has replaced a daemon. That can be so quick that no question goes unanswered.
 
 use std::{collections::BTreeMap, fs};
+use sys_process::ProcessStat;
 
 /// The daemons. The kernel keeps only the first 15 bytes of a name.
 const DAEMONS: [&str; 6] = ["based", "fenced", "execd", "attrd", "schedulerd", "controld"];
@@ -14,17 +15,17 @@ impl Children {
     pub(crate) fn find_replaced(&mut self) -> Vec<String> {
         let read = |entry: fs::DirEntry| {
             let pid: u32 = entry.file_name().to_str()?.parse().ok()?;
-            let stat = fs::read_to_string(entry.path().join("stat")).ok()?;
-            let (name, fields) = stat.split_once(" (pacemaker-")?.1.rsplit_once(") ")?;
+            let ProcessStat { name, parent, .. } = ProcessStat::read(pid).ok()?;
+            let name = name.strip_prefix("pacemaker-")?;
             let daemon = DAEMONS.iter().find(|daemon| name.len() == 5 && daemon.starts_with(name))?;
-            let parent: u32 = fields.split(' ').nth(1)?.parse().ok()?;
             (sys_os::process_name(parent)? == "pacemakerd").then(|| (format!("pacemaker-{daemon}"), (parent, pid)))
         };
 
         let mut replaced = Vec::new();
         for (name, ids) in fs::read_dir("/proc").into_iter().flatten().flatten().filter_map(read) {
-            let known = self.0.insert(name.clone(), ids);
-            replaced.extend(known.filter(|known| known.0 == ids.0 && known.1 != ids.1).map(|_| name));
+            if self.0.insert(name.clone(), ids).is_some_and(|(parent, pid)| parent == ids.0 && pid != ids.1) {
+                replaced.push(name);
+            }
         }
         replaced
     }

@@ -9,7 +9,7 @@ use crate::{
 };
 use core_diagnosis::{
     Certainty, Check, Fault, Finding, Outlook, Preview, Readiness, Risks, Severity, Surroundings, Survey, Trial,
-    Verdict, admission_refusal, version_refusal, with_configuration, with_standby,
+    Verdict, admission_refusal, group_by, version_refusal, with_configuration, with_standby,
 };
 use core_scheduler::enumerate;
 use core_status::Input;
@@ -21,6 +21,7 @@ use std::{
     thread,
     time::{Duration, Instant},
 };
+use tokio::task::spawn_blocking;
 
 /// Maximum number of faults that are simulated at the same time. The node has other work, too.
 const THREADS_MAX: usize = 4;
@@ -76,7 +77,7 @@ impl Checked {
         let fatal: Vec<&str> = self.losses().filter(|loss| !loss.is_survived()).map(|loss| loss.fault.node()).collect();
         let found = |severity| self.findings.iter().filter(|finding| finding.severity == severity).count();
         let verdict = match self.certainty {
-            None => return "The check has not ended yet.".to_owned(),
+            None => return "The check has not finished yet.".to_owned(),
             Some(Certainty::NoDefect) => "No defect was found in the failover".to_owned(),
             Some(Certainty::NotTested) => "Parts of the failover are not tested".to_owned(),
             Some(Certainty::Broken) if fatal.is_empty() => {
@@ -96,16 +97,11 @@ impl Checked {
 /// Returns what follows a fault, such as `n1 is fenced; web runs on n2`.
 pub(crate) fn describe_outlook(outlook: &Outlook) -> String {
     let down: Vec<String> = outlook.down.iter().flat_map(|down| down.resources.clone()).collect();
-    let mut places: Vec<(String, Vec<String>)> = Vec::new();
-    for (name, instances) in outlook.changed.iter().filter(|(name, _)| !down.contains(name)) {
+    let places = outlook.changed.iter().filter(|(name, _)| !down.contains(name)).map(|(name, instances)| {
         let nodes =
             instances.iter().map(|own| format!("{}{}", own.node, if own.is_promoted { " (promoted)" } else { "" }));
-        let place = enumerate(&nodes.collect::<Vec<_>>());
-        match places.iter_mut().find(|(known, _)| *known == place) {
-            Some((_, names)) => names.push(name.clone()),
-            None => places.push((place, vec![name.clone()])),
-        }
-    }
+        (name.clone(), enumerate(&nodes.collect::<Vec<_>>()))
+    });
     let clause = |names: &[String], one: &str, many: &str| {
         (!names.is_empty()).then(|| format!("{} {}", enumerate(names), if names.len() == 1 { one } else { many }))
     };
@@ -114,7 +110,9 @@ pub(crate) fn describe_outlook(outlook: &Outlook) -> String {
     clauses.extend(clause(&outlook.unfenced, "is never fenced", "are never fenced"));
     clauses.extend(clause(&down, "stays down", "stay down"));
     clauses.extend(clause(&outlook.restarted, "restarts", "restart"));
-    for (place, names) in places {
+    for same in group_by(places, |(_, place)| place.clone()) {
+        let (names, places): (Vec<String>, Vec<String>) = same.into_iter().unzip();
+        let place = &places[0];
         clauses.extend(clause(&names, &format!("runs on {place}"), &format!("run on {place}")));
     }
     if clauses.is_empty() { "nothing changes".to_owned() } else { clauses.join("; ") }
@@ -157,10 +155,14 @@ pub(crate) async fn find_risks(input: Input, survey: &Survey, journal: &Path, is
         surroundings::add_fence_agents(&mut found, &input.cib).await;
     }
     let end = Instant::now() + OWN_CHECK_TIME[usize::from(latest.is_none() && !is_quick)];
+    let check =
+        move || simulate(Check::new(input, &found), |check| check.certainty().is_none() && Instant::now() < end);
     let mut risks =
-        simulate(Check::new(input, &found), |check| check.certainty().is_none() && Instant::now() < end).risks();
+        spawn_blocking(move || check().risks()).await.unwrap_or_else(|error| resume_unwind(error.into_panic()));
 
-    if let Some(LatestCheck { at, risks: earlier, .. }) = latest.filter(|_| !risks.is_complete) {
+    if !risks.is_complete
+        && let Some(LatestCheck { at, risks: earlier, .. }) = latest
+    {
         risks.complete(earlier);
         risks.gaps.push(format!("the service's check is from {}, and may lack the latest changes", clock(at * 1000)));
     }

@@ -1,49 +1,47 @@
 //! What users see of a cluster at one time, as plain data. Parameters of resources are left out, because they can be secret.
 
-use crate::{
-    cibs::{self, input_of},
-    corosync::Corosync,
-    text::empty_as_null,
-};
+use crate::{cibs, corosync::Corosync};
 use core_agents::ocf;
-use core_cib_model::{
-    options::CLUSTER_NAME,
-    status::OperationEntry,
-    values::{DateTime, parse_score},
+use core_cib_model::{options::CLUSTER_NAME, status::OperationEntry, values::parse_score};
+use core_diagnosis::{
+    Risks, Silence, Source, Survey, Unanswered, Verdict, group_by, journal::Observation, null_if_empty, unique,
 };
-use core_diagnosis::{Risks, Silence, Source, Survey, Unanswered, Verdict, journal::Observation};
 use core_messages::fencer::HistoryEntry;
 use core_scheduler::{Settings, Tense, schedule, with_ticket_losses};
 use core_status::{Input, Markup, Outline, Show, Status, Task, is_probe, without_instance};
-use core_xml::{Document, Element, Form, Limits};
+use core_xml::{Document, Element, Limits};
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::{
     collections::{BTreeMap, BTreeSet},
+    fmt,
+    iter::successors,
     time::Duration,
 };
 
-/// Defines properties that are either set or not. Each has the name of an attribute in the XML of `crm_mon`, or else is followed by it.
-macro_rules! flags {
-    ($name:ident: $($flag:ident $(= $attribute:literal)?),*) => {
-        #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
-        pub(crate) struct $name {
-            $(pub(crate) $flag: bool),*
-        }
-
-        impl $name {
-            fn read(shown: &Document, element: Element) -> $name {
-                $name { $($flag: shown.attribute(element, [$($attribute,)? stringify!($flag)][0]) == Some("true")),* }
-            }
-
-            pub(crate) fn all(self) -> impl Iterator<Item = (&'static str, bool)> {
-                [$((stringify!($flag), self.$flag)),*].into_iter()
-            }
-        }
-    };
+/// The states of a node. The metrics use the same names.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
+pub(crate) struct NodeFlags {
+    pub(crate) online: bool,
+    standby: bool,
+    standby_onfail: bool,
+    maintenance: bool,
+    pending: bool,
+    pub(crate) unclean: bool,
+    shutdown: bool,
+    expected_up: bool,
+    pub(crate) dc: bool,
 }
-flags!(NodeFlags: online, standby, standby_onfail, maintenance, pending, unclean, shutdown, expected_up, dc = "is_dc");
-flags!(ResourceFlags: active, orphaned, blocked, failed, failure_ignored);
+
+/// The states of a resource. The metrics use the same names.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, JsonSchema)]
+pub(crate) struct ResourceFlags {
+    active: bool,
+    orphaned: bool,
+    blocked: bool,
+    failed: bool,
+    failure_ignored: bool,
+}
 
 /// A node of the cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
@@ -57,19 +55,19 @@ pub(crate) struct Node {
     #[serde(flatten)]
     pub(crate) flags: NodeFlags,
     #[serde(skip)]
-    pub(crate) resource_count: String,
+    pub(crate) resource_count: usize,
     pub(crate) attributes: BTreeMap<String, String>,
 }
 
 /// A resource, or an instance of one.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, JsonSchema)]
 pub(crate) struct Resource {
     pub(crate) id: String,
     pub(crate) agent: String,
     /// The role, or what is being done: `Started`, `Starting`.
     pub(crate) role: String,
     /// The node on which the resource is active, if any.
-    #[serde(serialize_with = "empty_as_null")]
+    #[serde(with = "null_if_empty")]
     #[schemars(with = "Option<String>")]
     pub(crate) node: String,
     /// Whether that node is lost, and has not been fenced. The role is then only the last one that was known.
@@ -83,11 +81,11 @@ pub(crate) struct Resource {
     #[serde(flatten)]
     pub(crate) flags: ResourceFlags,
     /// The group that contains the resource, if any.
-    #[serde(serialize_with = "empty_as_null")]
+    #[serde(with = "null_if_empty")]
     #[schemars(with = "Option<String>")]
     pub(crate) group: String,
     /// The clone or bundle that contains the resource, if any.
-    #[serde(serialize_with = "empty_as_null")]
+    #[serde(with = "null_if_empty")]
     #[schemars(with = "Option<String>")]
     pub(crate) clone: String,
     #[serde(skip)]
@@ -98,6 +96,20 @@ impl Resource {
     /// Returns whether the resource is failed or blocked.
     pub(crate) fn has_failed(&self) -> bool {
         self.flags.failed || self.flags.blocked
+    }
+
+    /// Returns the role with its marks, such as `Started FAILED`.
+    fn describe_state(&self) -> String {
+        let parts = [
+            (true, self.role.as_str()),
+            (self.is_unclean, " UNCLEAN"),
+            (self.flags.failed, " FAILED"),
+            (self.flags.blocked, " BLOCKED"),
+            (self.flags.orphaned, " ORPHANED"),
+            (self.is_disabled, " (disabled)"),
+            (!self.is_managed, " (not managed)"),
+        ];
+        parts.into_iter().filter(|(is_set, _)| *is_set).map(|(_, part)| part).collect()
     }
 }
 
@@ -136,7 +148,7 @@ pub(crate) struct Failure {
     /// The meaning of that code.
     pub(crate) result: &'static str,
     /// The agent's own message, if any.
-    #[serde(serialize_with = "empty_as_null")]
+    #[serde(with = "null_if_empty")]
     #[schemars(with = "Option<String>")]
     pub(crate) reason: String,
     /// Seconds since 1970, if known.
@@ -150,6 +162,12 @@ pub(crate) struct Running {
     pub(crate) task: String,
     pub(crate) resource: String,
     pub(crate) node: String,
+}
+
+impl fmt::Display for Running {
+    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(to, "{} of {} on {}", self.task, self.resource, self.node)
+    }
 }
 
 /// How often a resource failed on a node.
@@ -183,7 +201,7 @@ pub(crate) struct Report {
     pub(crate) is_in_maintenance: bool,
     /// Version of the CIB, as `admin_epoch.epoch.num_updates`.
     pub(crate) version: String,
-    /// Length of the CIB as text, in bytes.
+    /// Length of the CIB as text, in bytes. Only the service measures it.
     pub(crate) cib_size: usize,
     /// Time of the last change of the configuration, in seconds since 1970.
     pub(crate) configured_at: Option<i64>,
@@ -223,17 +241,15 @@ impl Report {
         Report { verdict: self.present.clone().with_risks(risks), ..self }
     }
 
-    /// Creates a report from a CIB in the newest schema. `unsaved` is why the CIB manager cannot write that.
+    /// Creates a report from the result of [`cibs::input_of`]. `unsaved` is why the CIB manager cannot write the CIB.
     pub(crate) fn of(
-        cib: Document,
-        now: DateTime,
+        input: Input,
         survey: &Survey,
         agent_runs: &[Observation],
         corosync: Option<Corosync>,
         unsaved: Option<&str>,
     ) -> Report {
-        let cib_size = cib.text(cib.root(), Form::Compact).len();
-        let status = Status::read(input_of(cib, now));
+        let status = Status::read(input);
         let input = &status.input;
         let cib = &input.cib;
         let mut markup = Markup::new();
@@ -241,7 +257,6 @@ impl Report {
         with_ticket_losses(&status).write(Show { pending: true, attributes: true, failures: None }, &mut markup);
         let shown = Document::parse(&markup.into_text(), Limits::default());
         let shown = shown.unwrap_or_else(|_| Document::new("status")); // written above, and no longer than a CIB may be
-        let field = |name| cib.attribute(cib.root(), name);
         let operations = OperationEntry::all_below(cib, cib.root());
         let running = status.resources.ids().filter_map(|rsc| {
             let (task, node) = status[rsc].pending.as_ref()?;
@@ -253,15 +268,13 @@ impl Report {
         Report {
             verdict: present.clone().with_risks(&Risks::default()),
             present,
-            problem: None,
             name: status.options.all.configured(CLUSTER_NAME).unwrap_or("cluster").to_owned(),
             dc: status.dc.map(|dc| status[dc].name.clone()),
             has_quorum: status.options.has_quorum,
             is_fencing_enabled: status.options.fencing_enabled,
             is_in_maintenance: status.options.maintenance_mode,
             version: cibs::version(cib),
-            cib_size,
-            configured_at: field("cib-last-written").and_then(parse_time),
+            configured_at: cib.attribute(cib.root(), "cib-last-written").and_then(parse_time),
             last_result_at: operations.filter_map(OperationEntry::changed_at).max(),
             nodes: read_nodes(&status, &shown),
             resources: read_resources(&status, &shown),
@@ -271,7 +284,7 @@ impl Report {
             locations: read_locations(input),
             fencing: survey.surroundings().fencing.clone(),
             corosync,
-            took: Duration::ZERO,
+            ..Report::default()
         }
     }
 
@@ -282,31 +295,14 @@ impl Report {
 
     /// Returns the resources, with the instances of a clone in one row.
     pub(crate) fn rows(&self) -> Vec<Row<'_>> {
-        let mut rows: Vec<Row<'_>> = Vec::new();
-        let mut places = BTreeMap::new();
-        for resource in &self.resources {
-            let place = *places.entry(without_instance(&resource.id)).or_insert(rows.len());
-            if place == rows.len() {
-                rows.push(Row { first: resource, states: Vec::new(), has_failed: false });
-            }
-            let marks = [
-                (resource.is_unclean, " UNCLEAN"),
-                (resource.flags.failed, " FAILED"),
-                (resource.flags.blocked, " BLOCKED"),
-                (resource.flags.orphaned, " ORPHANED"),
-                (resource.is_disabled, " (disabled)"),
-                (!resource.is_managed, " (not managed)"),
-            ];
-            let marks = marks.into_iter().filter(|(is_set, _)| *is_set).map(|(_, mark)| mark);
-            let state: String = [resource.role.as_str()].into_iter().chain(marks).collect();
-            let row = &mut rows[place];
-            row.has_failed |= resource.has_failed() || resource.is_unclean;
-            match row.states.iter_mut().find(|(known, _)| *known == state) {
-                Some((_, nodes)) => nodes.push(&resource.node),
-                None => row.states.push((state, vec![&resource.node])),
-            }
-        }
-        rows
+        let rows = group_by(&self.resources, |own| without_instance(&own.id)).into_iter().map(|instances| {
+            let states = group_by(instances.iter().copied(), |own| own.describe_state()).into_iter();
+            let states =
+                states.map(|same| (same[0].describe_state(), same.iter().map(|own| own.node.as_str()).collect()));
+            let has_failed = instances.iter().any(|own| own.has_failed() || own.is_unclean);
+            Row { first: instances[0], states: states.collect(), has_failed }
+        });
+        rows.collect()
     }
 }
 
@@ -344,12 +340,23 @@ fn read_nodes(status: &Status, shown: &Document) -> Vec<Node> {
     };
     let read = |node: Element| {
         let name = attribute_text(shown, node, "name");
+        let is = |flag| shown.attribute(node, flag) == Some("true");
         Node {
             state: status.nodes.find(&name).map_or("unknown", |node| status[node].state()),
             attributes: attributes_of(&name),
             kind: attribute_text(shown, node, "type"),
-            resource_count: attribute_text(shown, node, "resources_running"),
-            flags: NodeFlags::read(shown, node),
+            resource_count: attribute_text(shown, node, "resources_running").parse().unwrap_or(0),
+            flags: NodeFlags {
+                online: is("online"),
+                standby: is("standby"),
+                standby_onfail: is("standby_onfail"),
+                maintenance: is("maintenance"),
+                pending: is("pending"),
+                unclean: is("unclean"),
+                shutdown: is("shutdown"),
+                expected_up: is("expected_up"),
+                dc: is("is_dc"),
+            },
             name,
         }
     };
@@ -362,47 +369,43 @@ fn read_resources(status: &Status, shown: &Document) -> Vec<Resource> {
     let cib = &status.input.cib;
     let disabled = status.resources.ids().filter(|rsc| status.resources.is_disabled(*rsc));
     let disabled: BTreeSet<&str> = disabled.map(|rsc| status.resources.printable_id(rsc)).collect();
-    let (mut found, mut seen): (Vec<Resource>, _) = (Vec::new(), BTreeSet::new());
-    let mut pending: Vec<(Element, String, String)> =
-        section_elements(shown, "resources").map(|element| (element, String::new(), String::new())).collect();
-    pending.reverse();
-    while let Some((element, group, clone)) = pending.pop() {
+    let read = |element: Element, node: String| {
         let id = attribute_text(shown, element, "id");
-        let (group, clone) = match shown.name(element) {
-            Some("resource") => {
-                let described = cib.with_id(&id).first().and_then(|element| cib.attribute(*element, "description"));
-                let resource = Resource {
-                    agent: attribute_text(shown, element, "resource_agent"),
-                    role: attribute_text(shown, element, "role"),
-                    is_managed: shown.attribute(element, "managed") == Some("true"),
-                    is_disabled: disabled.contains(id.as_str()),
-                    flags: ResourceFlags::read(shown, element),
-                    description: core_secrets::shown("", described.unwrap_or_default()).to_owned(),
-                    node: String::new(),
-                    is_unclean: false,
-                    id,
-                    group,
-                    clone,
-                };
-                let nodes: Vec<String> =
-                    shown.elements(element).map(|node| attribute_text(shown, node, "name")).collect();
-                for node in if nodes.is_empty() { vec![String::new()] } else { nodes } {
-                    let is_unclean = status.nodes.find(&node).is_some_and(|node| status[node].is_unclean());
-                    let resource = Resource { node, is_unclean, ..resource.clone() };
-                    if seen.insert(resource.clone()) {
-                        found.push(resource);
-                    }
-                }
-                continue;
-            }
-            Some("group") => (id, clone),
-            Some("clone" | "bundle") => (group, id),
-            _ => (group, clone),
+        let described = cib.with_id(&id).first().and_then(|element| cib.attribute(*element, "description"));
+        let is = |flag| shown.attribute(element, flag) == Some("true");
+        let holder = |kinds: &[&str]| {
+            let mut parents = successors(shown.parent(element), |parent| shown.parent(*parent));
+            let holder = parents.find(|parent| kinds.iter().any(|kind| shown.is_named(*parent, kind)));
+            holder.map_or_default(|holder| attribute_text(shown, holder, "id"))
         };
-        let parts: Vec<Element> = shown.elements(element).collect();
-        pending.extend(parts.into_iter().rev().map(|part| (part, group.clone(), clone.clone())));
+        Resource {
+            agent: attribute_text(shown, element, "resource_agent"),
+            role: attribute_text(shown, element, "role"),
+            is_unclean: status.nodes.find(&node).is_some_and(|node| status[node].is_unclean()),
+            is_managed: is("managed"),
+            is_disabled: disabled.contains(id.as_str()),
+            flags: ResourceFlags {
+                active: is("active"),
+                orphaned: is("orphaned"),
+                blocked: is("blocked"),
+                failed: is("failed"),
+                failure_ignored: is("failure_ignored"),
+            },
+            group: holder(&["group"]),
+            clone: holder(&["clone", "bundle"]),
+            description: core_secrets::shown("", described.unwrap_or_default()).to_owned(),
+            id,
+            node,
+        }
+    };
+
+    let mut found = Vec::new();
+    for element in shown.walk(shown.root()).nodes().filter(|element| shown.is_named(*element, "resource")) {
+        let nodes: Vec<String> = shown.elements(element).map(|node| attribute_text(shown, node, "name")).collect();
+        let nodes = if nodes.is_empty() { vec![String::new()] } else { nodes };
+        found.extend(nodes.into_iter().map(|node| read(element, node)));
     }
-    found
+    unique(found)
 }
 
 /// Returns the failed operations, without probes that could not run on their node.
@@ -460,22 +463,34 @@ fn read_locations(input: &Input) -> Vec<Location> {
     elements.filter(|element| cib.is_named(*element, "rsc_location")).map(read).collect()
 }
 
-/// Runs the scheduler. Returns what happens to a resource in a sentence, and the explanation of its scores and actions.
-/// Returns `None` if there is no such resource.
-pub(crate) fn explain(input: Input, name: &str) -> Option<(String, String)> {
+/// The output of `cluster-status explain --json`.
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Scores {
+    pub(crate) resource: String,
+    /// What happens to the resource, in a sentence.
+    pub(crate) summary: String,
+    /// The explanation of its scores and actions.
+    pub(crate) text: String,
+}
+
+/// Runs the scheduler to explain a resource's placement. The error is a text for users.
+pub(crate) fn explain(input: Input, name: &str) -> Result<Scores, String> {
     let settings = Settings { show_scores: true, explain: true, sort_names: true, ..Settings::default() };
     let mut plan = schedule(Status::read(input), settings);
     let _ignored = plan.write_graph(0); // it decides which actions are necessary
-    let resource = plan.status().resources.find_for_user(name)?;
+    let resource = plan.status().resources.find_for_user(name);
+    let resource = resource.ok_or_else(|| format!("The configuration has no resource {name}"))?;
     let mut outline = Outline::new();
     let summary = plan.story(resource).tell(Tense::Present, None);
     plan.explain(resource).iter().for_each(|explained| explained.print(&mut outline));
-    Some((summary, outline.into_text()))
+    Ok(Scores { resource: name.to_owned(), summary, text: outline.into_text() })
 }
 
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
+    use crate::cibs::input_of;
+    use core_cib_model::values::DateTime;
 
     /// A cluster of two nodes with a failed resource, a clone in a group's place, and texts that look like markup.
     pub(crate) const CIB: &str = include_str!("../../../../tests/components/tests/cluster_status/cib.xml");
@@ -491,7 +506,7 @@ pub(crate) mod tests {
             sbd: Ok(None),
             accepted: Ok(Default::default()),
         };
-        Report::of(cib, now, &Survey::new(answers, None), &[], corosync, None)
+        Report::of(input_of(cib, now), &Survey::new(answers, None), &[], corosync, None)
     }
 
     pub(crate) fn report() -> Report {
@@ -519,8 +534,9 @@ pub(crate) mod tests {
             .replace(r#"score="INFINITY"#, r#"score="-INFINITY"#)
             .replace(r#"stonith-enabled" value="true"#, r#"stonith-enabled" value="false"#);
         let cib = Document::parse(&text, Limits::default());
-        let (_, text) = explain(input_of(cib.expect("valid XML"), DateTime::from_timestamp(1_700_000_100)), "web")
-            .expect("a resource");
+        let Scores { text, .. } =
+            explain(input_of(cib.expect("valid XML"), DateTime::from_timestamp(1_700_000_100)), "web")
+                .expect("a resource");
         assert!(text.contains("web_stop_0 on n1"), "{text}");
     }
 

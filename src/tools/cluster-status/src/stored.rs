@@ -4,31 +4,20 @@ use core_diagnosis::{Risks, Survey};
 use core_xml::Document;
 use serde::{Deserialize, Serialize};
 use std::{
-    fs::{File, Permissions},
+    fs::Permissions,
     hash::{BuildHasher, BuildHasherDefault, DefaultHasher},
-    io::{self, ErrorKind, Read, Write},
-    os::unix::fs::{OpenOptionsExt, PermissionsExt},
+    io::{self, Write},
+    os::unix::fs::PermissionsExt,
     path::Path,
 };
+use sys_os::read_untrusted_file;
 
-/// Maximum size of a file in bytes.
-const SIZE_MAX: u64 = 64 << 20;
 /// The file with the service's latest check, beside its journal.
 const CHECK: &str = "check";
 
-/// Returns the content of a file, which is empty if there is none. root reads here what hacluster has written.
-pub(crate) fn read(path: &Path) -> io::Result<Vec<u8>> {
-    let mut content = Vec::new();
-    match File::options().read(true).custom_flags(libc::O_NOFOLLOW | libc::O_NONBLOCK).open(path) {
-        Err(error) if error.kind() == ErrorKind::NotFound => {}
-        file => drop(file?.take(SIZE_MAX).read_to_end(&mut content)?),
-    }
-    Ok(content)
-}
-
 /// Replaces a file unless it has that content. It follows no link, and its directory decides who may read it.
 pub(crate) fn write(directory: &Path, name: &str, content: &[u8]) -> io::Result<()> {
-    if read(&directory.join(name)).is_ok_and(|old| old == content) {
+    if read_untrusted_file(&directory.join(name)).is_ok_and(|old| old == content) {
         return Ok(());
     }
     let mut file = tempfile::NamedTempFile::new_in(directory)?;
@@ -60,7 +49,7 @@ pub(crate) fn checksum(cib: &Document, survey: &Survey) -> u64 {
 impl LatestCheck {
     /// Reads the file once in the life of a command: its findings keep referring to the content.
     pub(crate) fn read(directory: &Path) -> Option<LatestCheck> {
-        serde_json::from_slice(read(&directory.join(CHECK)).ok()?.leak()).ok()
+        serde_json::from_slice(read_untrusted_file(&directory.join(CHECK)).ok()?.leak()).ok()
     }
 
     pub(crate) fn write(&self, directory: &Path) -> io::Result<()> {

@@ -3,7 +3,7 @@
 use crate::{
     cibs,
     corosync::{self, Corosync},
-    daemons,
+    daemons::{self, Attributes},
     disks::{Disks, sbd_configuration},
     stored,
 };
@@ -22,7 +22,7 @@ use std::{
     process::Stdio,
     time::Duration,
 };
-use tokio::{process::Command, task::JoinSet, time::timeout};
+use tokio::{process::Command, sync::oneshot, task::JoinSet, time::timeout};
 
 /// Time after which what was read about agents and sbd's disks is read again, and the service repeats its check.
 pub(crate) const REFRESH_INTERVAL: Duration = Duration::from_secs(300);
@@ -52,28 +52,28 @@ pub(crate) fn read_accepted() -> Answer<Accepted> {
 }
 
 async fn read_sbd(disks: &Disks) -> Answer<Option<Sbd>> {
-    let Some(configuration) = sbd_configuration() else { return Ok(None) };
-    let devices = disks.state(REFRESH_INTERVAL).await.sbd.and_then(|answer| answer.found);
-    let reason = "this user may not open it, and cluster-status-sbd.socket does not answer";
-    let devices = devices.ok_or(Unanswered(Source::Sbd, Silence::Failed(reason.to_owned())))?;
+    let failure = |reason| Unanswered(Source::Sbd, Silence::Failed(reason));
+    let Some(configuration) = sbd_configuration().map_err(failure)? else { return Ok(None) };
+    let devices = disks.sbd(REFRESH_INTERVAL).await.and_then(|answer| answer.found);
+    let reason = "this user may not open a disk, and cluster-status-sbd.socket does not answer";
+    let devices = devices.ok_or_else(|| failure(reason.to_owned()))?;
     Ok(Some(Sbd { watchdog_timeout: configuration.get("SBD_WATCHDOG_TIMEOUT").map(str::to_owned), devices }))
 }
 
-/// Asks all sources but the CIB manager and Corosync. `journal` is the service's directory.
-pub(crate) async fn ask_all(has_dc: bool, corosync: &Answer<Corosync>, disks: &Disks, journal: &Path) -> Answers {
-    let ((is_remote, daemons), fencing, reports, sbd) = tokio::join!(
-        daemons::greet_all(has_dc),
-        daemons::read_fencings(),
-        daemons::read_attribute(NodeReport::ATTRIBUTE),
-        read_sbd(disks)
-    );
-    let defects = [journal, Path::new(STATE)].map(|directory| {
-        let path = directory.join(Survey::DEFECTS);
-        stored::read(&path)
-            .map_err(|error| Unanswered(Source::Defects, Silence::Failed(format!("{}: {error}", path.display()))))
-    });
-    let corosync = if is_remote { Ok(None) } else { corosync.clone().map(|state| Some(state.facts)) };
-    Answers { corosync, daemons, fencing, reports, defects, sbd, accepted: read_accepted() }
+/// Asks all sources but the CIB manager at the same time, and also returns Corosync's whole state. `journal` is the service's
+/// directory.
+pub(crate) async fn ask_all(
+    has_dc: impl Future<Output = bool>,
+    corosync: impl Future<Output = Answer<Corosync>>,
+    disks: &Disks,
+    journal: &Path,
+) -> (Answers, Option<Corosync>) {
+    let reports = async { Attributes::connect().await?.read(NodeReport::ATTRIBUTE).await };
+    let (state, (is_remote, daemons), fencing, reports, sbd) =
+        tokio::join!(corosync, daemons::greet_all(has_dc), daemons::read_fencings(), reports, read_sbd(disks));
+    let defects = Survey::read_defects(journal, sys_os::read_untrusted_file);
+    let corosync = if is_remote { Ok(None) } else { state.clone().map(|state| Some(state.facts)) };
+    (Answers { corosync, daemons, fencing, reports, defects, sbd, accepted: read_accepted() }, state.ok())
 }
 
 /// Stores the known defects in a directory, so that they outlast the attribute daemons.
@@ -92,6 +92,8 @@ pub(crate) fn has_dc(cib: &Document) -> bool {
 pub(crate) struct Cluster {
     /// The CIB as it is stored.
     pub(crate) cib: Answer<Document>,
+    /// Why the CIB manager's last write has failed.
+    pub(crate) unsaved: Option<String>,
     pub(crate) corosync: Option<Corosync>,
     pub(crate) survey: Survey,
 }
@@ -99,19 +101,28 @@ pub(crate) struct Cluster {
 impl Cluster {
     /// Asks each source once.
     pub(crate) async fn ask(journal: &Path) -> Cluster {
-        let (cib, corosync) = tokio::join!(cibs::query(), corosync::read());
-        let answers = ask_all(cib.as_ref().is_ok_and(has_dc), &corosync, &Disks::default(), journal).await;
+        // Only the question to the DC has to wait for the CIB.
+        let (sender, receiver) = oneshot::channel();
+        let query = async {
+            let answer = cibs::query_with_write_failure().await;
+            let _ignored = sender.send(answer.as_ref().is_ok_and(|(cib, _)| has_dc(cib))); // the controller may be down
+            answer
+        };
+        let disks = Disks::default();
+        let others = ask_all(async { receiver.await == Ok(true) }, corosync::read(), &disks, journal);
+        let (answer, (answers, corosync)) = tokio::join!(query, others);
+
         let survey = Survey::new(answers, None);
         keep_defects(&survey, Path::new(STATE));
-        Cluster { cib, corosync: corosync.ok(), survey }
+        let unsaved = answer.as_ref().ok().and_then(|(_, failure)| failure.clone());
+        Cluster { cib: answer.map(|(cib, _)| cib), unsaved, corosync, survey }
     }
 }
 
 /// Returns what a check of the running cluster needs, without any agent.
 pub(crate) fn of_survey(survey: &Survey) -> Surroundings {
-    let dlm = fs::read(DLM_PROTOCOL)
-        .ok()
-        .map(|text| if text.starts_with(b"1") { DlmProtocol::Sctp } else { DlmProtocol::Tcp });
+    let setting = fs::read(DLM_PROTOCOL).ok();
+    let dlm = setting.map(|text| if text.starts_with(b"1") { DlmProtocol::Sctp } else { DlmProtocol::Tcp });
     Surroundings { dlm, ..survey.surroundings().clone() }
 }
 

@@ -1,17 +1,21 @@
 //! The overview and the answers as text for a terminal.
 
 use crate::{
-    preflight::{Preflight, SCOPE},
+    preflight::Preflight,
     questions::{Checked, Planned, Previewed, describe_outlook},
-    report::{Report, Running},
+    report::Report,
     text::{count, time},
     verify::{
         Verified,
         output::{describe_dates, describe_nodes, describe_subject},
     },
 };
-use core_diagnosis::{Certainty, Disruption, Fault, Finding, Readiness, Severity, Verdict};
+use core_diagnosis::{Certainty, Disruption, Fault, Finding, Readiness, Severity, Verdict, word};
 use core_status::printable;
+use std::{
+    env,
+    io::{self, IsTerminal},
+};
 
 /// ANSI codes.
 const BOLD: &str = "1";
@@ -31,21 +35,22 @@ fn colour_of(certainty: Certainty) -> &'static str {
     }
 }
 
-/// A terminal with colours or without.
-#[derive(Clone, Copy, Debug)]
+/// A text that is being written for a terminal. Nothing in it can control the terminal, except its own colours.
+#[derive(Default)]
 pub(crate) struct Terminal {
-    pub(crate) has_colours: bool,
-}
-
-/// A text that is being written. Nothing in it can control the terminal, except its own colours.
-struct Lines {
-    terminal: Terminal,
+    has_colours: bool,
     text: String,
     /// The heading that comes before the next line, if there is one.
     heading: Option<&'static str>,
 }
 
-impl Lines {
+impl Terminal {
+    /// Begins a text for standard output.
+    pub(crate) fn new() -> Terminal {
+        let has_colours = io::stdout().is_terminal() && env::var_os("NO_COLOR").is_none();
+        Terminal { has_colours, ..Terminal::default() }
+    }
+
     /// Adds a line of pieces, each with its colour.
     fn add_pieces(&mut self, pieces: &[(&str, &str)]) {
         if let Some(heading) = self.heading.take() {
@@ -53,7 +58,7 @@ impl Lines {
             self.add_pieces(&[(BOLD, heading)]);
         }
         for (colour, piece) in pieces {
-            match self.terminal.has_colours && !colour.is_empty() {
+            match self.has_colours && !colour.is_empty() {
                 true => self.text += &format!("\u{1b}[{colour}m{}\u{1b}[0m", printable(piece)),
                 false => self.text += &printable(piece),
             }
@@ -92,7 +97,7 @@ impl Lines {
             self.add_pieces(&[(GREEN, &verdict.summary())]);
         }
         self.add_findings(&verdict.findings);
-        if let Some(scope) = verdict.scope().filter(|_| !is_well) {
+        if !is_well && let Some(scope) = verdict.scope() {
             self.add(&scope);
         }
     }
@@ -101,7 +106,7 @@ impl Lines {
     fn add_findings_with_ids(&mut self, findings: &[Finding]) {
         let with_id = |finding: &Finding| match finding.severity {
             Severity::Ok => finding.clone(),
-            _ => Finding { text: format!("{} [{}]", finding.text, finding.id()), ..finding.clone() },
+            _ => Finding { text: format!("{} [{}]", finding.text, finding.id), ..finding.clone() },
         };
         self.add_findings(&findings.iter().map(with_id).collect::<Vec<_>>());
     }
@@ -120,175 +125,151 @@ impl Lines {
 
     fn add_disruptions(&mut self, disruptions: &[Disruption]) {
         for disruption in disruptions {
-            let reason = Some(&disruption.reason).filter(|reason| !reason.is_empty());
-            self.add(&format!(
-                "  {}{}",
-                disruption.describe(),
-                reason.map_or_default(|reason| format!(", because {reason}"))
-            ));
+            let because = if disruption.reason.is_empty() { "" } else { ", because " };
+            self.add(&format!("  {}{because}{}", disruption.describe(), disruption.reason));
             disruption.causes.iter().for_each(|edit| self.add(&format!("    cause: {edit}")));
         }
-    }
-}
-
-impl Terminal {
-    fn lines(self) -> Lines {
-        Lines { terminal: self, text: String::new(), heading: None }
     }
 
     /// Returns the line that a monitoring system shows.
     pub(crate) fn plugin_line(verdict: &Verdict) -> String {
         // after a bar, Nagios expects figures
-        format!("{}: {}\n", verdict.severity().name().to_uppercase(), printable(&verdict.summary()).replace('|', "/"))
+        format!("{}: {}\n", word(verdict.severity()).to_uppercase(), printable(&verdict.summary()).replace('|', "/"))
     }
 
     /// Returns the verdict, nodes, resources, pending actions and failures.
-    pub(crate) fn overview(self, report: &Report) -> String {
-        let mut lines = self.lines();
+    pub(crate) fn overview(mut self, report: &Report) -> String {
         if report.problem.is_none() {
             let (online, all) = report.node_counts();
             let summary = format!(": {online} of {all} nodes online, DC {}", report.dc.as_deref().unwrap_or("none"));
-            lines.add_pieces(&[(BOLD, &report.name), (PLAIN, &summary)]);
+            self.add_pieces(&[(BOLD, &report.name), (PLAIN, &summary)]);
         }
-        lines.add_verdict(&report.verdict);
-        lines.section("Nodes");
+        self.add_verdict(&report.verdict);
+        self.section("Nodes");
         for node in &report.nodes {
             let state = (if node.state == "online" { GREEN } else { RED }, node.state);
-            lines.add_pieces(&[
-                (PLAIN, &format!("  {:<20} ", node.name)),
-                state,
-                (PLAIN, &format!(", {} resources", node.resource_count)),
-            ]);
+            let resources = format!(", {}", count(node.resource_count, "resource"));
+            self.add_pieces(&[(PLAIN, &format!("  {:<20} ", node.name)), state, (PLAIN, &resources)]);
         }
-        lines.section("Resources");
+        self.section("Resources");
         for row in report.rows() {
             let (id, holders) = (core_status::without_instance(&row.first.id), row.holders());
             let name = if holders.is_empty() { id.to_owned() } else { format!("{id} ({holders})") };
-            lines.add_pieces(&[
-                (PLAIN, &format!("  {name:<32} ")),
-                (if row.has_failed { RED } else { PLAIN }, &row.describe()),
-            ]);
+            let colour = if row.has_failed { RED } else { PLAIN };
+            self.add_pieces(&[(PLAIN, &format!("  {name:<32} ")), (colour, &row.describe())]);
         }
-        report
-            .running
-            .iter()
-            .for_each(|Running { task, resource, node }| lines.add(&format!("  now: {task} of {resource} on {node}")));
-        report.verdict.planned.iter().for_each(|change| lines.add(&format!("  next: {change}")));
-        lines.section("Failures");
+        report.running.iter().for_each(|operation| self.add(&format!("  now: {operation}")));
+        report.verdict.planned.iter().for_each(|change| self.add(&format!("  next: {change}")));
+        self.section("Failures");
         for failure in &report.failures {
             let before = format!("  {} {} on {}: ", failure.at.map_or_default(time), failure.operation, failure.node);
             let reason = if failure.reason.is_empty() { String::new() } else { format!(": {}", failure.reason) };
-            lines.add_pieces(&[(PLAIN, &before), (RED, failure.result), (PLAIN, &reason)]);
+            self.add_pieces(&[(PLAIN, &before), (RED, failure.result), (PLAIN, &reason)]);
         }
-        lines.text
+        self.text
     }
 
     /// Returns each question of a preflight with its answer.
-    pub(crate) fn preflight(self, preflight: &Preflight) -> String {
-        let mut lines = self.lines();
-        lines.add_pieces(&[(BOLD, preflight.headline())]);
-        // Nobody has to act on the safeguards, so only the JSON lists them.
-        for answer in preflight.answers.iter().filter(|answer| answer.key != "safeguards") {
-            lines.section(answer.question);
-            lines.add(&answer.summary);
-            lines.add_findings(&answer.findings);
+    pub(crate) fn preflight(mut self, preflight: &Preflight) -> String {
+        self.add_pieces(&[(BOLD, preflight.summary)]);
+        for (question, answer) in preflight.questions() {
+            self.section(question);
+            self.add(&answer.summary);
+            self.add_findings(&answer.findings);
         }
-        format!("{}\n{SCOPE}\n", lines.text)
+        format!("{}\n{}\n", self.text, preflight.scope)
     }
 
     /// Returns the findings of a check, what follows the loss of each node, and what restarts after other faults.
-    pub(crate) fn check(self, checked: &Checked) -> String {
-        let mut lines = self.lines();
-        lines.add_pieces(&[(checked.certainty.map_or(PLAIN, colour_of), &checked.headline())]);
-        lines.add_findings_with_ids(&checked.findings);
+    pub(crate) fn check(mut self, checked: &Checked) -> String {
+        self.add_pieces(&[(checked.certainty.map_or(PLAIN, colour_of), &checked.headline())]);
+        self.add_findings_with_ids(&checked.findings);
 
         // Without any results, one remark says all that is not tested.
         let has_results = checked.readiness.nodes().any(|(_, at)| at.is_some());
-        lines.section("Losses of nodes");
+        self.section("Losses of nodes");
         for outlook in checked.losses() {
             let certainty = outlook.certainty();
             let text = format!("  {}: {} ", outlook.fault.node(), describe_outlook(outlook));
-            lines.add_pieces(&[(PLAIN, &text), (colour_of(certainty), &format!("({})", certainty.name()))]);
+            self.add_pieces(&[(PLAIN, &text), (colour_of(certainty), &format!("({})", certainty.name()))]);
             if has_results && certainty == Certainty::NotTested {
-                lines.add_assumptions("    ", &outlook.assumptions);
+                self.add_assumptions("    ", &outlook.assumptions);
             }
         }
         if has_results {
-            lines.add_readiness(&checked.readiness);
+            self.add_readiness(&checked.readiness);
         }
 
-        lines.section("Last runs and fencings");
+        self.section("Last runs and fencings");
         for (node, _) in checked.readiness.nodes() {
-            describe_dates(&checked.readiness, node).iter().for_each(|date| lines.add(&format!("  on {node}: {date}")));
+            describe_dates(&checked.readiness, node).iter().for_each(|date| self.add(&format!("  on {node}: {date}")));
         }
 
-        lines.section("Failures that affect other resources");
+        self.section("Failures that affect other resources");
         for outlook in checked.outlooks.iter().filter(|outlook| matches!(outlook.fault, Fault::Failure { .. })) {
             if outlook.changed.len() + outlook.restarted.len() > 1 || !outlook.fenced.is_empty() {
-                lines.add(&format!("  {}: {}", outlook.fault, describe_outlook(outlook)));
+                self.add(&format!("  {}: {}", outlook.fault, describe_outlook(outlook)));
             }
         }
-        lines.text + &format!("\n{} simulated.\n", count(checked.outlooks.len(), "fault"))
+        self.text + &format!("\n{} simulated.\n", count(checked.outlooks.len(), "fault"))
     }
 
     /// Returns the findings about all nodes, and the tests of this one.
-    pub(crate) fn verify(self, verified: &Verified) -> String {
-        let mut lines = self.lines();
-        lines.add_pieces(&[(colour_of(verified.certainty()), &verified.headline())]);
-        lines.add_findings_with_ids(&verified.findings);
+    pub(crate) fn verify(mut self, verified: &Verified) -> String {
+        self.add_pieces(&[(colour_of(verified.certainty()), &verified.headline())]);
+        self.add_findings_with_ids(&verified.findings);
 
-        lines.section("Tests on this node");
+        self.section("Tests on this node");
         for (subject, evidence) in verified.readiness.tests(&verified.node) {
             let separator = if evidence.reason.is_empty() { "" } else { ": " };
-            lines.add_pieces(&[
+            self.add_pieces(&[
                 (colour_of(evidence.certainty), &format!("  {:<17}", evidence.certainty.name())),
                 (PLAIN, &format!("{}{separator}{}", describe_subject(subject, evidence), evidence.reason)),
             ]);
         }
-        lines.add_readiness(&verified.readiness);
-        lines.text
+        self.add_readiness(&verified.readiness);
+        self.text
     }
 
     /// Returns the effects of a change. `exceeded` is the limit of disruptions if there are more.
-    pub(crate) fn plan(self, planned: &Planned, exceeded: Option<usize>) -> String {
-        let (mut lines, preview) = (self.lines(), &planned.preview);
-        lines.add_pieces(&[(BOLD, &planned.headline())]);
+    pub(crate) fn plan(mut self, planned: &Planned, exceeded: Option<usize>) -> String {
+        let preview = &planned.preview;
+        self.add_pieces(&[(BOLD, &planned.headline())]);
         if let Some(limit) = exceeded {
-            lines.add_pieces(&[(RED, &format!("That is more than --max-disruptions {limit} allows."))]);
+            self.add_pieces(&[(RED, &format!("That is more than --max-disruptions {limit} allows."))]);
         }
-        lines.add_findings(&preview.findings());
-        lines.section("Not tested");
-        lines.add_assumptions("  ", &preview.assumptions);
-        lines.section("Changes");
-        preview.edits.iter().for_each(|edit| lines.add(&format!("  {edit}")));
-        lines.section("Disruptions");
-        lines.add_disruptions(&preview.disruptions);
-        lines.section("Disruptions that happen without the change, too");
-        lines.add_disruptions(&preview.pending);
-        lines.section("Operations");
-        preview.calls.iter().for_each(|call| lines.add(&format!("  {call}")));
-        lines.text
+        self.add_findings(&preview.findings());
+        self.section("Not tested");
+        self.add_assumptions("  ", &preview.assumptions);
+        self.section("Changes");
+        preview.edits.iter().for_each(|edit| self.add(&format!("  {edit}")));
+        self.section("Disruptions");
+        self.add_disruptions(&preview.disruptions);
+        self.section("Disruptions that happen without the change, too");
+        self.add_disruptions(&preview.pending);
+        self.section("Operations");
+        preview.calls.iter().for_each(|call| self.add(&format!("  {call}")));
+        self.text
     }
 
     /// Returns what a check adds to [`Terminal::plan`].
-    pub(crate) fn preview(self, planned: &Planned, previewed: &Previewed) -> String {
-        let (mut lines, shown) = (self.lines(), planned.preview.findings());
+    pub(crate) fn preview(mut self, planned: &Planned, previewed: &Previewed) -> String {
+        let shown = planned.preview.findings();
         let mut verdict = previewed.verdict.clone();
         verdict.findings.retain(|finding| !shown.contains(finding));
         if verdict.severity() > Severity::Ok || shown.is_empty() {
-            lines.section("After the change");
-            lines.add_verdict(&verdict);
+            self.section("After the change");
+            self.add_verdict(&verdict);
         }
-        lines.section("The check no longer finds");
-        previewed.better.iter().for_each(|finding| lines.add(&format!("  {}", finding.text)));
-        lines.text
+        self.section("The check no longer finds");
+        previewed.better.iter().for_each(|finding| self.add(&format!("  {}", finding.text)));
+        self.text
     }
 
     /// Returns a line for each paragraph.
-    pub(crate) fn paragraphs(self, paragraphs: &[String]) -> String {
-        let mut lines = self.lines();
-        paragraphs.iter().for_each(|paragraph| lines.add(paragraph));
-        lines.text
+    pub(crate) fn paragraphs(mut self, paragraphs: &[String]) -> String {
+        paragraphs.iter().for_each(|paragraph| self.add(paragraph));
+        self.text
     }
 }
 
@@ -299,7 +280,7 @@ mod tests {
 
     #[test]
     fn the_overview_is_plain_text_with_one_line_for_a_clone() {
-        let text = Terminal { has_colours: false }.overview(&report());
+        let text = Terminal::default().overview(&report());
         assert!(text.starts_with("demo: 1 of 2 nodes online, DC n1\n! "), "{text}");
         assert!(text.contains("\n! n2 is UNCLEAN (offline)\n") && text.contains("no \u{fffd}[31mdisk"), "{text}");
         assert!(text.contains("  dlm (dlms)                       Started n1; Stopped\n"), "{text}");

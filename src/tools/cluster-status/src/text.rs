@@ -1,7 +1,6 @@
 //! Formats times and numbers for users.
 
 use core_cib_model::values::DateTime;
-use serde::{Serialize, Serializer};
 
 /// Formats seconds since 1970 in this node's time zone, such as `2026-12-24 06:01:02`. Returns an empty string for
 /// negative times.
@@ -30,13 +29,4 @@ pub(crate) fn seconds(millis: i64) -> f64 {
 /// Returns a number with its noun, such as `1 node` or `2 nodes`.
 pub(crate) fn count(number: usize, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
-}
-
-/// Returns a text unless it is empty.
-pub(crate) fn optional(text: &str) -> Option<&str> {
-    Some(text).filter(|text| !text.is_empty())
-}
-
-pub(crate) fn empty_as_null<S: Serializer>(text: &str, to: S) -> Result<S::Ok, S::Error> {
-    optional(text).serialize(to)
 }

@@ -25,10 +25,11 @@ use core_diagnosis::{
     journal::{Moment, Observation, Recorder, Sign, read_agent_runs},
 };
 use core_messages::{cib::Notification, fencer::HistoryEntry};
-use core_xml::Document;
+use core_xml::{Document, Form};
 use std::{
     cell::RefCell,
     collections::VecDeque,
+    future::ready,
     hash::{BuildHasher, RandomState},
     path::Path,
     sync::{Arc, OnceLock},
@@ -350,9 +351,8 @@ impl Watcher {
 
                 // Without a readable log, answers fall back on the configured devices and the agent's exit status.
                 if let (Ok(text), Some(cib)) = (log.read(), self.recorder.borrow().cib()) {
-                    self.journal
-                        .lock()
-                        .add(read_agent_runs(&text, cib).into_iter().map(|run| run.noticed_at(at)).collect());
+                    let runs = read_agent_runs(&text, cib).into_iter().map(|run| run.noticed_at(at));
+                    self.journal.lock().add(runs.collect());
                 }
             }
         };
@@ -376,7 +376,7 @@ impl Watcher {
         loop {
             let has_dc = self.recorder.borrow().cib().is_some_and(surroundings::has_dc);
             let state = corosync.borrow().clone();
-            let answers = surroundings::ask_all(has_dc, &state, &self.disks, directory).await;
+            let (answers, _) = surroundings::ask_all(ready(has_dc), ready(state), &self.disks, directory).await;
             let earlier = self.known.borrow().survey.clone();
             let survey = Arc::new(Survey::new(answers, earlier.as_deref()));
 
@@ -418,7 +418,7 @@ impl Watcher {
         let report = report.unwrap_or_else(|| (*old.report).clone());
         // After a reconnection, the check can end before the next report is due.
         let is_connected = self.known.borrow().problem.is_none();
-        let checked = checked.map(Arc::new).or_else(|| old.checked.clone()).filter(|_| is_connected);
+        let checked = if is_connected { checked.map(Arc::new).or_else(|| old.checked.clone()) } else { None };
         let unchecked = Risks::default();
         let risks = checked.as_ref().map_or(&unchecked, |checked| &checked.risks);
         self.views.send_replace(Arc::new(View {
@@ -435,7 +435,9 @@ impl Watcher {
         let Known { problem, unsaved, survey, agent_runs, corosync, .. } = &*self.known.borrow();
         match (self.upgraded_cib().zip(survey.as_ref()), problem) {
             (Some((cib, survey)), _) => {
-                Report::of(cib, sys_cib::now(), survey, agent_runs, corosync.clone(), unsaved.as_deref())
+                let cib_size = cib.text(cib.root(), Form::Compact).len();
+                let input = input_of(cib, sys_cib::now());
+                Report { cib_size, ..Report::of(input, survey, agent_runs, corosync.clone(), unsaved.as_deref()) }
             }
             (None, Some(problem)) => Report::of_problem(problem, survey.as_deref(), corosync.clone()),
             (None, None) => Report { corosync: corosync.clone(), ..Report::connecting() },
@@ -493,10 +495,8 @@ impl Watcher {
                 // Without any check there is no verdict, so the first one does not pause.
                 let factor = if self.views.borrow().checked.is_some() { CHECK_PAUSE_FACTOR } else { 0 };
                 sleep((thread_time() - used) * factor).await;
-                if is_complete
-                    || (has_losses
-                        && (changes.has_changed().unwrap_or(true) || refreshed_at.elapsed() >= REFRESH_INTERVAL))
-                {
+                let is_outdated = changes.has_changed().unwrap_or(true) || refreshed_at.elapsed() >= REFRESH_INTERVAL;
+                if is_complete || (has_losses && is_outdated) {
                     break;
                 }
                 used = thread_time();

@@ -18,9 +18,9 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Returns the scheduler's inputs in a folder, the newest first.
-pub(crate) fn saved_inputs(folder: &Path) -> Result<Vec<PathBuf>, String> {
-    let entries = fs::read_dir(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
+/// Returns the scheduler's inputs in a directory, the newest first.
+pub(crate) fn saved_inputs(directory: &Path) -> Result<Vec<PathBuf>, String> {
+    let entries = fs::read_dir(directory).map_err(|error| format!("{}: {error}", directory.display()))?;
     let inputs = entries.flatten().filter_map(|entry| {
         let name = entry.file_name().into_string().ok()?;
         let number: u64 = name.strip_prefix("pe-")?.strip_suffix(".bz2")?.rsplit_once('-')?.1.parse().ok()?;

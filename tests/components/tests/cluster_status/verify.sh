@@ -26,3 +26,8 @@ cibadmin --modify --xml-text '<op id="start" timeout="1s"/>'
 grep 'broken *slow: the agent Slow timed out after 1 s' /run/said
 grep -x 'status 2' /run/said
 while is_alive; do sleep 0.1; done
+
+# A list of defects that cannot be read is not an empty one.
+mkdir /run/unreadable
+mkfifo /run/unreadable/cluster-status-defects
+"$0" verify --journal /run/unreadable | grep 'known defects cannot be read.*not a regular file'

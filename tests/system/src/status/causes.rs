@@ -26,7 +26,7 @@ const CAUSES: [(&str, &str, &[&str]); 10] = [
         "crm_resource --cleanup",
         &[
             "web moved from HERE",
-            "It began with db: its monitor failed on HERE for the third time (migration-threshold=3): 'no space left'. web followed: it belonged with db (colocation web-with-db).",
+            "It began with db: its monitor failed on HERE for the third time (migration-threshold=3): 'no space left'. This affected web, because it was colocated with db (colocation web-with-db).",
         ],
     ),
     (
@@ -42,7 +42,7 @@ const CAUSES: [(&str, &str, &[&str]); 10] = [
     (
         "crm_resource --ban -r db",
         "crm_resource --clear -r db",
-        &["location cli-ban-db-on-HERE kept it from HERE", "web followed: "],
+        &["location cli-ban-db-on-HERE kept it away from HERE", "This affected web, because "],
     ),
     (
         "crm configure location likes web 100: THERE",
@@ -59,7 +59,11 @@ const CAUSES: [(&str, &str, &[&str]); 10] = [
     (
         "crm configure location pin batch inf: HERE; crm resource start batch",
         "crm resource stop batch",
-        &["web moved from HERE", "It began with batch", "db followed: it kept apart from batch (colocation db-apart)"],
+        &[
+            "web moved from HERE",
+            "It began with batch",
+            "This affected db, because it had to run apart from batch (colocation db-apart)",
+        ],
     ),
     ("", "", &["web moved from HERE", "HERE was lost"]),
 ];

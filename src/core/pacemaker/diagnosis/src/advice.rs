@@ -3,6 +3,7 @@
 //!
 //! A command must work as printed, also with upstream's tools. `make status ONLY=advice` runs each one.
 
+use crate::forecast::members;
 use core_cib_model::{options::FENCING_TIMEOUT, values::FenceAction};
 use core_scheduler::{Bond, Chapter, Ground, Motive, NodeState, enumerate};
 use core_status::Status;
@@ -18,12 +19,11 @@ const ADMIN_TIMEOUT: u64 = 120;
 pub(crate) const QUORUM_DEVICE: &str = "Repair the quorum device. For its state, run: corosync-qdevice-tool -s";
 
 /// What to do about maintenance mode.
-pub(crate) const MAINTENANCE: &str = "End the maintenance when your work is done";
+pub(crate) const MAINTENANCE: &str = "End maintenance when your work is done";
 
 /// Returns the advice to start the members that are down, if there are any.
 pub(crate) fn for_missing_nodes(status: &Status) -> Option<String> {
-    let members = status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node)).map(|node| &status[node]);
-    let missing: Vec<&String> = members.filter(|node| !node.online).map(|node| &node.name).collect();
+    let missing: Vec<&String> = members(status).filter(|node| !node.online).map(|node| &node.name).collect();
     (!missing.is_empty()).then(|| format!("Start {}", enumerate(&missing)))
 }
 
@@ -74,7 +74,7 @@ pub(crate) fn for_failed_fencing(status: &Status, node: &str) -> String {
     match status.nodes.find(node) {
         None => for_past_fencing(node),
         Some(id) if !status[id].is_unclean() => {
-            format!("Repair the fence device. A test will {effect}. Once it may go down, run: {command}")
+            format!("Repair the fence device. A test will {effect}. When that is acceptable, run: {command}")
         }
         // After `stonith-max-attempts`, the cluster only tries again when something else makes it plan.
         Some(id) if status.can_fence(id) && !status.options.maintenance_mode => {
@@ -87,7 +87,7 @@ pub(crate) fn for_failed_fencing(status: &Status, node: &str) -> String {
 
 /// Returns what to do about a failed fencing or unfencing that nothing waits for.
 pub(crate) fn for_past_fencing(node: &str) -> String {
-    format!("To only dismiss this warning, run: stonith_admin --cleanup --history {}", shell_word(node))
+    format!("To dismiss this warning, run: stonith_admin --cleanup --history {}", shell_word(node))
 }
 
 /// Returns the command that deletes one element of the configuration.
@@ -181,10 +181,8 @@ pub(crate) fn for_stopped(status: &Status, chapter: &Chapter, is_given: impl Fn(
         chapter.motives.iter().filter(|motive| !is_given(motive)).filter_map(remedy_for).collect();
     remedies.dedup();
     if remedies.is_empty() {
-        return format!(
-            "Give {resource} another node to run on. For its scores, run: cluster-status explain {}",
-            shell_word(resource)
-        );
+        let word = shell_word(resource);
+        return format!("Give {resource} another node to run on. For its scores, run: cluster-status explain {word}");
     }
     remedies.join(". Or: ")
 }

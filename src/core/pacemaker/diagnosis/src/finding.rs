@@ -1,9 +1,12 @@
 //! Something that an administrator should know, and what to do about it.
 
+use crate::null_if_empty;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// How bad something is, from the least to the worst.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
 pub enum Severity {
     /// Nothing is wrong, but the state may be a special one that somebody has chosen.
     #[default]
@@ -17,12 +20,6 @@ pub enum Severity {
 }
 
 impl Severity {
-    /// Returns the name in lower case.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        ["ok", "warning", "critical", "unknown"][usize::from(self.code())]
-    }
-
     /// Returns the exit status of a monitoring plugin.
     #[must_use]
     pub fn code(self) -> u8 {
@@ -37,26 +34,34 @@ impl Severity {
 }
 
 /// A problem, or a special state.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Finding {
-    /// See [`Severity`].
+    /// The name by which an administrator can accept it, such as `no-monitor:web`. It stays while the matter is the same.
+    pub id: String,
+    /// How bad it is.
     pub severity: Severity,
     /// Its kind as a name for programs, such as `no-fencing`.
     pub kind: &'static str,
-    /// The node, resource, constraint or option that it is about. Empty for the whole cluster.
+    /// The node, resource, constraint or option that it is about. None for the whole cluster.
+    #[serde(with = "null_if_empty")]
+    #[schemars(with = "Option<String>")]
     pub subject: String,
     /// The resources that suffer from it.
     pub resources: Vec<String>,
     /// The description.
     pub text: String,
-    /// What to do. Empty if there is nothing to do.
+    /// What to do, if anything.
+    #[serde(with = "null_if_empty")]
+    #[schemars(with = "Option<String>")]
     pub advice: String,
 }
 
 impl Finding {
     /// Creates a finding without advice.
     pub fn new(severity: Severity, kind: &'static str, subject: &str, text: impl Into<String>) -> Finding {
+        let name = subject.split_whitespace().collect::<Vec<_>>().join("-");
         Finding {
+            id: if name.is_empty() { kind.to_owned() } else { format!("{kind}:{name}") },
             severity,
             kind,
             subject: subject.to_owned(),
@@ -72,20 +77,11 @@ impl Finding {
         Finding { advice: advice.into(), ..self }
     }
 
-    /// Returns the name by which an administrator can accept it, such as `no-monitor:web`. It stays while the matter is the same.
-    #[must_use]
-    pub fn id(&self) -> String {
-        let subject = self.subject.split_whitespace().collect::<Vec<_>>().join("-");
-        if subject.is_empty() { self.kind.to_owned() } else { format!("{}:{subject}", self.kind) }
-    }
-
     /// Returns whether `earlier` has no finding about the same matter that is as bad.
     #[must_use]
     pub fn is_worse_than(&self, earlier: &[Finding]) -> bool {
-        let same: Vec<&Finding> = earlier
-            .iter()
-            .filter(|other| other.kind == self.kind && other.subject == self.subject && other.severity >= self.severity)
-            .collect();
+        let same: Vec<_> =
+            earlier.iter().filter(|other| other.id == self.id && other.severity >= self.severity).collect();
         let is_known = |resource: &String| same.iter().any(|other| other.resources.contains(resource));
         self.severity > Severity::Ok && (same.is_empty() || !self.resources.iter().all(is_known))
     }

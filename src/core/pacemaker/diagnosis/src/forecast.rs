@@ -1,21 +1,25 @@
 //! Simulates transitions until the cluster has nothing more to do.
 
-use crate::{plan, trigger::set_attribute};
+use crate::{fields::task_name, plan, trigger::set_attribute};
 use core_messages::attributes::{ALL_DIGESTS_ATTRIBUTE, UNFENCED_ATTRIBUTE};
 use core_scheduler::{Plan, Simulation, Step};
-use core_status::{Input, NodeIndex, Role, RscFlags, RscId, Status, Task};
+use core_status::{Input, Node, NodeIndex, Role, RscFlags, RscId, Status, Task};
 use core_xml::Document;
+use schemars::JsonSchema;
+use serde::Serialize;
 use std::{collections::BTreeMap, fmt};
 
 /// Maximum number of transitions. Each layer of remote nodes, guests and bundles may need one of its own.
 const TRANSITIONS_MAX: usize = 10;
 
 /// A call of a resource's agent.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 pub struct Call {
     /// The resource.
     pub resource: String,
     /// The action, such as `start`.
+    #[serde(with = "task_name")]
+    #[schemars(with = "String")]
     pub task: Task,
     /// The interval in milliseconds; 0 for an action that does not recur.
     pub interval: u32,
@@ -35,11 +39,12 @@ impl fmt::Display for Call {
 }
 
 /// A working copy of a service.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 pub struct Instance {
     /// Its node.
     pub node: String,
     /// Whether it is promoted.
+    #[serde(rename = "promoted")]
     pub is_promoted: bool,
 }
 
@@ -76,10 +81,14 @@ pub(crate) fn services_on(status: &Status, is_meant: impl Fn(NodeIndex) -> bool)
     found
 }
 
+/// Returns the cluster nodes, as opposed to remote nodes and guests.
+pub(crate) fn members(status: &Status) -> impl Iterator<Item = &Node> {
+    status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node)).map(|node| &status[node])
+}
+
 /// Returns the names of the cluster nodes that can run fence devices.
 pub(crate) fn delegates(status: &Status) -> Vec<&str> {
-    let members = status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node)).map(|node| &status[node]);
-    members.filter(|node| node.online && !node.is_unclean()).map(|node| node.name.as_str()).collect()
+    members(status).filter(|node| node.online && !node.is_unclean()).map(|node| node.name.as_str()).collect()
 }
 
 /// Returns the input for another CIB of the same cluster at the same time.
@@ -112,11 +121,10 @@ impl Forecast {
             let services = services(&status);
             let (last, graph) = plan(status);
             let has_work = graph.child(graph.root(), None).is_some() && transitions.len() < TRANSITIONS_MAX;
-            let Some(Simulation { mut steps, mut cib, .. }) =
-                has_work.then(|| last.simulate_fencing(&graph, can_fence))
-            else {
+            if !has_work {
                 return Forecast::after(transitions, services, last);
-            };
+            }
+            let Simulation { mut steps, mut cib, .. } = last.simulate_fencing(&graph, can_fence);
             steps.retain(|step| matches!(step, Step::Resource { .. } | Step::Fencing { .. }));
             let is_repeated = transitions.last().is_some_and(|(_, earlier)| *earlier == steps);
             if is_repeated

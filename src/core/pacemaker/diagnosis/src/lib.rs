@@ -1,4 +1,4 @@
-//! Judges a cluster for its administrator. The reference has no counterpart.
+//! Judges a cluster for its administrator. Upstream has no counterpart.
 //!
 //! - [`Verdict`]: what is wrong now, or would keep a failover from working.
 //! - [`Check`]: what would go wrong after a failure, and mistakes in the configuration.
@@ -14,6 +14,7 @@
 
 mod advice;
 mod check;
+mod fields;
 mod finding;
 mod forecast;
 pub mod journal;
@@ -33,6 +34,7 @@ pub use check::{
     Accepted, Check, Corosync, DlmProtocol, Down, Fault, Outlook, Risks, Sbd, Surroundings, Trial, Votes,
     find_known_defects,
 };
+pub use fields::{null_if_empty, word};
 pub use finding::{Finding, Severity};
 pub use forecast::{Call, Instance, Services};
 pub use preview::{
@@ -47,6 +49,7 @@ pub use verdict::{NetworkFault, Verdict};
 use core_scheduler::{Plan, Settings, schedule};
 use core_status::Status;
 use core_xml::Document;
+use std::{collections::HashMap, hash::Hash};
 
 /// Number of names that a sentence lists.
 const NAMES_MAX: usize = 5;
@@ -67,4 +70,23 @@ fn abridge(names: impl IntoIterator<Item = impl AsRef<str>>) -> String {
         shown.push(format!("{others} more"));
     }
     core_scheduler::enumerate(&shown)
+}
+
+/// Groups items by a key, in the order in which the keys first appear.
+pub fn group_by<T, K: Hash + Eq>(items: impl IntoIterator<Item = T>, key: impl Fn(&T) -> K) -> Vec<Vec<T>> {
+    let mut groups: Vec<Vec<T>> = Vec::new();
+    let mut positions = HashMap::new();
+    for item in items {
+        let position = *positions.entry(key(&item)).or_insert(groups.len());
+        match groups.get_mut(position) {
+            Some(group) => group.push(item),
+            None => groups.push(vec![item]),
+        }
+    }
+    groups
+}
+
+/// Returns items in their order, without repetitions.
+pub fn unique<T: Hash + Eq + Clone>(items: impl IntoIterator<Item = T>) -> Vec<T> {
+    group_by(items, T::clone).into_iter().filter_map(|same| same.into_iter().next()).collect()
 }

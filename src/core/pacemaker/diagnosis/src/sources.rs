@@ -4,8 +4,9 @@
 
 use crate::{Accepted, Corosync, Finding, NodeReport, Sbd, Severity, Surroundings};
 use core_messages::{attributes::Values, fencer::HistoryEntry};
+use core_types::paths;
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, fmt};
+use std::{collections::BTreeMap, fmt, io, path::Path};
 
 /// Something that is asked about the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,7 +59,7 @@ impl Source {
             Source::Executor => ("executor", "Pacemaker's executor"),
             Source::Fencer => ("fencer", "Pacemaker's fencer"),
             Source::Attributes => ("attributes", "Pacemaker's attribute daemon"),
-            Source::Sbd => ("sbd", "A disk of sbd"),
+            Source::Sbd => ("sbd", "The state of sbd"),
             Source::Accepted => ("accepted", "The list of accepted findings"),
             Source::Defects => ("defects", "The list of known defects"),
         }
@@ -83,13 +84,13 @@ impl Unanswered {
     pub fn finding(&self) -> Finding {
         let advice = match self {
             Unanswered(Source::Corosync, Silence::Denied) => {
-                "Ask as root, or allow this user in /etc/corosync/uidgid.d"
+                "Run this as root, or allow this user in /etc/corosync/uidgid.d"
             }
-            Unanswered(_, Silence::Denied) => "Ask as root, or as a user in the group haclient",
+            Unanswered(_, Silence::Denied) => "Run this as root, or as a user in the group haclient",
             Unanswered(_, Silence::NotRunning) => "Start the cluster on this node, or wait until it has started",
             Unanswered(Source::Accepted | Source::Defects, _) => "Correct or remove the file",
-            Unanswered(Source::Dc, _) => "Look at Pacemaker's log on the DC",
-            _ => "Look at the logs of this node",
+            Unanswered(Source::Dc, _) => "Check Pacemaker's log on the DC",
+            _ => "Check the logs of this node",
         };
         let kind = if self.0 == Source::Cib { "no-state" } else { "no-answer" };
         Finding::new(Severity::Unknown, kind, self.0.names().0, self.to_string()).advise(advice)
@@ -171,6 +172,14 @@ pub struct Survey(Surroundings);
 impl Survey {
     /// The name of the files with [`Survey::defects`].
     pub const DEFECTS: &str = "cluster-status-defects";
+
+    /// Has `read` read the files for [`Answers::defects`]. `journal` is the service's directory.
+    pub fn read_defects(journal: &Path, read: impl Fn(&Path) -> io::Result<Vec<u8>>) -> [Answer<Vec<u8>>; 2] {
+        [journal, Path::new(paths::STATE)].map(|directory| directory.join(Survey::DEFECTS)).map(|path| {
+            read(&path)
+                .map_err(|error| Unanswered(Source::Defects, Silence::Failed(format!("{}: {error}", path.display()))))
+        })
+    }
 
     /// Combines the answers. The failed fencings and defects of an `earlier` survey remain known while their source is silent.
     #[must_use]

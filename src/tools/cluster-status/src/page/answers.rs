@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     questions::{Checked, Planned, Previewed, describe_outlook},
-    report::Report,
+    report::{Report, Scores},
     text::time,
     verify::output::{describe_dates, tally_node},
 };
@@ -135,17 +135,17 @@ pub(crate) fn preview(name: &str, planned: &Planned, previewed: &Previewed) -> H
         (render_top(&format!("Preview of {name}")))
         div.headline { (render_banner(&planned.headline(), Tone::of(previewed.verdict.severity()))) }
         (render_findings(&previewed.verdict.findings))
-        (render_list("Not tested", "assumption", preview.assumptions.iter().cloned()))
+        (render_list("Not tested", "assumption", &preview.assumptions))
         (render_disruptions("Disruptions", &preview.disruptions))
         (render_disruptions("Disruptions that happen without the change, too", &preview.pending))
-        (render_list("The check no longer finds", "finding", previewed.better.iter().map(|finding| finding.text.clone())))
-        (render_list("Changes", "change", preview.edits.iter().map(ToString::to_string)))
-        (render_list("Operations", "operation", preview.calls.iter().map(ToString::to_string)))
+        (render_list("The check no longer finds", "finding", &Vec::from_iter(previewed.better.iter().map(|finding| &finding.text))))
+        (render_list("Changes", "change", &preview.edits))
+        (render_list("Operations", "operation", &preview.calls))
     }
 }
 
 /// Returns the page about a resource: what happens to it now in a sentence, and the explanation of its scores.
-pub(crate) fn resource(id: &str, (summary, scores): &(String, String)) -> Html {
+pub(crate) fn resource(Scores { resource: id, summary, text: scores }: &Scores) -> Html {
     let scores = html! {
         p.note { "What the score on each node consists of, and what requires each action. Resources go to the node with the highest score." }
         pre.scroll tabindex="0" { (scores.lines().map(printable).collect::<Vec<_>>().join("\n")) }

@@ -9,7 +9,7 @@ use crate::{
     text::{count, time},
     watcher::View,
 };
-use core_diagnosis::{Certainty, Readiness, Severity, Subject};
+use core_diagnosis::{Certainty, Readiness, Severity, Subject, word};
 use core_status::{printable, without_instance};
 use maud::{Html, html};
 use std::collections::{BTreeSet, HashMap, HashSet};
@@ -201,10 +201,8 @@ fn collect_cells(report: &Report) -> HashMap<(&str, &str), Cell> {
     for finding in report.verdict.findings.iter().filter(|finding| finding.kind == "fencing") {
         for node in report.nodes.iter().filter(|node| node.kind == "member" && node.flags.online) {
             for device in &finding.resources {
-                cells
-                    .entry((without_instance(device), &node.name))
-                    .or_default()
-                    .add(Mark::Broken, finding.text.clone());
+                let cell = cells.entry((without_instance(device), &node.name)).or_default();
+                cell.add(Mark::Broken, finding.text.clone());
             }
         }
     }
@@ -292,7 +290,7 @@ impl<'a> Grid<'a> {
                         tr {
                             th scope="col" { @if is_long { "Problems first" } @else { "Resource" } }
                             @for node in nodes {
-                                th.(node_tone(node).class()) scope="col" title=(node.state) { span { (render_text(&node.name)) } }
+                                th.(word(node_tone(node))) scope="col" title=(node.state) { span { (render_text(&node.name)) } }
                             }
                         }
                     }

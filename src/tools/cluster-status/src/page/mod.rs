@@ -11,11 +11,11 @@ pub(crate) mod timeline;
 use crate::{
     json::fencing_result,
     questions::Checked,
-    report::{Node, Report, Running},
+    report::{Node, Report},
     text::{count, time},
     watcher::View,
 };
-use core_diagnosis::Severity;
+use core_diagnosis::{Severity, word};
 use core_messages::fencer::{HistoryEntry, State};
 use core_status::printable;
 use grid::Grid;
@@ -74,13 +74,12 @@ fn render_overview(view: &View) -> Html {
     let report = &*view.report;
     let grid = Grid::of(view);
     let severity = report.verdict.severity();
-    let running =
-        report.running.iter().map(|Running { task, resource, node }| format!("{task} of {resource} on {node}"));
+    let state = if severity == Severity::Ok { "healthy" } else { &word(severity) };
 
     html! {
         div.title {
             h1 { (render_text(if report.name.is_empty() { "Cluster" } else { &report.name })) }
-            (render_badge(if severity == Severity::Ok { "healthy" } else { severity.name() }, Tone::of(severity)))
+            (render_badge(state, Tone::of(severity)))
             @if report.problem.is_none() {
                 small { "DC " (render_text(report.dc.as_deref().unwrap_or("none"))) " · CIB " (report.version) }
             }
@@ -91,8 +90,8 @@ fn render_overview(view: &View) -> Html {
         @for problem in &view.journal_problems { (render_banner(problem, Tone::Bad)) }
         @if !report.resources.is_empty() { (grid.render()) }
         div.columns {
-            (render_list("In progress", "operation", running))
-            (render_list("Planned", "action", report.verdict.planned.iter().cloned()))
+            (render_list("In progress", "operation", &report.running))
+            (render_list("Planned", "action", &report.verdict.planned))
         }
         @if !report.failures.is_empty() { (render_failures(report)) }
         div.columns {
@@ -132,7 +131,7 @@ fn render_tiles(view: &View, grid: &Grid<'_>) -> Html {
     html! {
         div.tiles {
             @for (link, title, value, detail, tone) in tiles {
-                a.card.(tone.class()) href=(link) { span { (title) } b { (value) } small { (detail) } }
+                a.card.(word(tone)) href=(link) { span { (title) } b { (value) } small { (detail) } }
             }
         }
     }

@@ -2,7 +2,7 @@
 
 use super::parts::{Tone, render_badge, render_card, render_text};
 use crate::corosync::{Corosync, Peer, local_name};
-use core_diagnosis::NetworkFault;
+use core_diagnosis::{NetworkFault, word};
 use core_status::printable;
 use maud::{Html, html};
 
@@ -11,21 +11,12 @@ const ROW: usize = 48;
 /// Half the distance between the lines of parallel links.
 const HALF_GAP: usize = 3;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[serde(rename_all = "lowercase")]
 enum LinkState {
     Connected,
     Lossy,
     Down,
-}
-
-impl LinkState {
-    fn name(self) -> &'static str {
-        match self {
-            LinkState::Connected => "connected",
-            LinkState::Lossy => "lossy",
-            LinkState::Down => "down",
-        }
-    }
 }
 
 /// The links to one peer.
@@ -37,11 +28,8 @@ struct Route<'a> {
 
 impl Route<'_> {
     fn faults(&self, kind: &str) -> impl Iterator<Item = &NetworkFault> {
-        self.corosync
-            .facts
-            .faults
-            .iter()
-            .filter(move |fault| fault.kind == kind && fault.node.parse() == Ok(self.peer.id))
+        let all = self.corosync.facts.faults.iter();
+        all.filter(move |fault| fault.kind == kind && fault.node.parse() == Ok(self.peer.id))
     }
 
     /// Returns the number and the state of each link.
@@ -76,7 +64,7 @@ impl Route<'_> {
         }
 
         let faulty = self.links().filter(|(_, state)| *state != LinkState::Connected);
-        faulty.map(|(number, state)| (format!("link {number} {}", state.name()), Tone::Warning)).collect()
+        faulty.map(|(number, state)| (format!("link {number} {}", word(state)), Tone::Warning)).collect()
     }
 
     fn render_lines(&self) -> Html {
@@ -87,8 +75,8 @@ impl Route<'_> {
         html! {
             @for (index, (number, state)) in self.links().enumerate() {
                 @let [from, to] = [origin, middle(self.row)].map(|y| (y + 2 * HALF_GAP * index).saturating_sub(spread));
-                path class=(state.name()) d=(format!("M0 {from} C50 {from} 40 {to} 100 {to}")) {
-                    title { "Link " (number) " to " (printable(&self.peer.name)) ": " (state.name()) }
+                path class=(word(state)) d=(format!("M0 {from} C50 {from} 40 {to} 100 {to}")) {
+                    title { "Link " (number) " to " (printable(&self.peer.name)) ": " (word(state)) }
                 }
             }
             @if let Some(relay) = self.relay() {
@@ -105,7 +93,7 @@ impl Route<'_> {
         let latencies: Vec<String> = latencies.map(|(.., latency)| format!("{latency} µs")).collect();
 
         html! {
-            li.(tone.class()) {
+            li.(word(tone)) {
                 b { (render_text(&self.peer.name)) }
                 @for (text, tone) in &problems { (render_badge(text, *tone)) }
                 @if problems.is_empty() { small { (latencies.join(", ")) } }

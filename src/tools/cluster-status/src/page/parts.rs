@@ -1,15 +1,16 @@
 //! The parts of which all pages are made. Each state has a symbol as well as a colour, so that nobody depends on colour alone.
 
 use crate::text::count;
-use core_diagnosis::{Certainty, Finding, Severity};
+use core_diagnosis::{Certainty, Finding, Severity, word};
 use core_status::printable;
 use maud::{Html, html};
 
 /// Number of items that a list shows until the reader unfolds it.
 const UNFOLDED_MAX: usize = 5;
 
-/// How good a state is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// How good a state is. Its name is the CSS class that sets the colour and the symbol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[serde(rename_all = "lowercase")]
 pub(super) enum Tone {
     Good,
     Neutral,
@@ -37,16 +38,6 @@ impl Tone {
     pub(super) fn good_if(is_good: bool) -> Tone {
         if is_good { Tone::Good } else { Tone::Bad }
     }
-
-    /// Returns the CSS class that sets the colour and the symbol.
-    pub(super) fn class(self) -> &'static str {
-        match self {
-            Tone::Good => "good",
-            Tone::Neutral => "neutral",
-            Tone::Warning => "warning",
-            Tone::Bad => "bad",
-        }
-    }
 }
 
 /// Renders a text that can contain names and options. Each of them stays on one line. Only one that is longer than a line wraps,
@@ -71,12 +62,12 @@ pub(super) fn render_link(route: &str, name: &str) -> Html {
 
 /// Renders a state of a few words.
 pub(super) fn render_badge(text: &str, tone: Tone) -> Html {
-    html! { span.badge.(tone.class()) { (printable(text)) } }
+    html! { span.badge.(word(tone)) { (printable(text)) } }
 }
 
 /// Renders a sentence that stands out.
 pub(super) fn render_banner(text: &str, tone: Tone) -> Html {
-    html! { p.banner.(tone.class()) { (render_text(text)) } }
+    html! { p.banner.(word(tone)) { (render_text(text)) } }
 }
 
 pub(super) fn render_card(title: &str, content: &Html) -> Html {
@@ -114,8 +105,8 @@ pub(super) fn render_folded(class: &str, noun: &str, items: &[Html]) -> Html {
 }
 
 /// Renders a card with a list, unless that is empty. `noun` names an item.
-pub(super) fn render_list(title: &str, noun: &str, items: impl Iterator<Item = String>) -> Html {
-    let items: Vec<Html> = items.map(|item| html! { li { (render_text(&item)) } }).collect();
+pub(super) fn render_list(title: &str, noun: &str, items: &[impl ToString]) -> Html {
+    let items: Vec<Html> = items.iter().map(|item| html! { li { (render_text(&item.to_string())) } }).collect();
     html! { @if !items.is_empty() { (render_card(title, &render_folded("plain", noun, &items))) } }
 }
 
@@ -129,7 +120,7 @@ pub(super) fn render_findings(findings: &[Finding]) -> Html {
             severity => (&mut problems, Tone::of(severity)),
         };
         list.push(html! {
-            li.banner.(tone.class()) {
+            li.banner.(word(tone)) {
                 span { (render_text(&finding.text)) }
                 @if !finding.advice.is_empty() { small { (render_text(&finding.advice)) } }
             }

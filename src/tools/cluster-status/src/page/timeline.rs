@@ -8,7 +8,10 @@ use crate::{
     incidents::{Listing, Row, offset},
     text::{seconds, time},
 };
-use core_diagnosis::journal::{Incident, Lane, Millis, Phase, Span, format_duration};
+use core_diagnosis::{
+    journal::{Incident, Lane, Millis, Phase, Span, format_duration},
+    word,
+};
 use maud::{Html, html};
 use std::ops::Range;
 
@@ -84,7 +87,7 @@ impl Axis {
                 // The content security policy forbids inline styles, so an empty image indents the label.
                 p { svg aria-hidden="true" width=(percent(left)) height="1" {} span { (render_text(&label)) } }
                 svg aria-hidden="true" {
-                    rect class=(span.phase.name()) x=(percent(left)) width=(percent((right - left).max(WIDTH_MIN))) height="100%" rx="3" {}
+                    rect class=(word(span.phase)) x=(percent(left)) width=(percent((right - left).max(WIDTH_MIN))) height="100%" rx="3" {}
                 }
             }
         }
@@ -126,9 +129,9 @@ fn percent(value: f64) -> String {
 
 /// Returns the length so far of the outage that a span shows. Returns `None` if it has ended, or if the span is no outage.
 fn measure_ongoing(incident: &Incident<'_>, span: &Span<'_>, now: Millis) -> Option<Millis> {
-    let mut open = incident.interruptions.iter().filter(|own| own.fall.is_outage() && own.end.is_none());
+    let mut open = incident.interruptions.iter().filter(|own| own.loss.is_outage() && own.end.is_none());
     let is_ongoing = span.phase == Phase::Down
-        && open.any(|own| span.lane == Lane::Resource(&own.fall.place.resource) && own.at == span.time.start);
+        && open.any(|own| span.lane == Lane::Resource(&own.loss.place.resource) && own.at == span.time.start);
     is_ongoing.then(|| (now - span.time.start).max(0))
 }
 
@@ -159,7 +162,7 @@ pub(crate) fn incident(listing: &Listing<'_>, incident: &Incident<'_>) -> Html {
         }
         ul.legend {
             @for phase in Phase::ALL.into_iter().filter(is_used) {
-                li { svg aria-hidden="true" { rect class=(phase.name()) width="100%" height="100%" {} } (phase.name()) }
+                li { svg aria-hidden="true" { rect class=(word(phase)) width="100%" height="100%" {} } (word(phase)) }
             }
         }
         @if is_used(&Phase::Detection) {

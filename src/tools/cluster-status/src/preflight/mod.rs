@@ -13,43 +13,77 @@ use core_diagnosis::{
     Finding, Severity,
     preflight::{programs::Program, safeguards},
 };
-use replay::Replayed;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 use std::{cmp::Reverse, time::Duration};
 
 /// What the answers leave open.
-pub(crate) const SCOPE: &str = "A replay tests only the scheduler: not membership, fencing, agents or timing. \
+const SCOPE: &str = "A replay tests only the scheduler: not membership, fencing, agents or timing. \
     To compare those, run `make parity CIB=backup.xml` in Systole's sources, on a machine outside the cluster.";
 
 /// The answer to one question.
+#[derive(Serialize, JsonSchema)]
 pub(crate) struct Answer {
-    /// Its name in JSON.
-    pub(crate) key: &'static str,
-    pub(crate) question: &'static str,
     pub(crate) summary: String,
     /// The worst come first.
     pub(crate) findings: Vec<Finding>,
-    /// An object with further fields for JSON.
-    pub(crate) details: Value,
 }
 
-/// The answers to all questions.
+impl Answer {
+    fn new(summary: String, mut findings: Vec<Finding>) -> Answer {
+        findings.sort_by_key(|finding| Reverse(finding.severity));
+        Answer { summary, findings }
+    }
+}
+
+/// The output of `cluster-status preflight --json`.
+#[derive(Serialize, JsonSchema)]
 pub(crate) struct Preflight {
-    pub(crate) answers: [Answer; 4],
+    pub(crate) verdict: Severity,
+    pub(crate) summary: &'static str,
+    /// What the answers leave open.
+    pub(crate) scope: &'static str,
+    start: Start,
+    decisions: Decisions,
+    programs: Programs,
+    /// Which safeguards concern this configuration?
+    safeguards: Answer,
+}
+
+/// Would Systole start here?
+#[derive(Serialize, JsonSchema)]
+struct Start {
+    #[serde(flatten)]
+    answer: Answer,
+    release: String,
+}
+
+/// Would it have decided the same?
+#[derive(Serialize, JsonSchema)]
+struct Decisions {
+    #[serde(flatten)]
+    answer: Answer,
+    saved: usize,
+    replayed: usize,
+    differing: Vec<String>,
+}
+
+/// Will my programs still run?
+#[derive(Serialize, JsonSchema)]
+struct Programs {
+    #[serde(flatten)]
+    answer: Answer,
+    files: Vec<Program>,
 }
 
 impl Preflight {
-    pub(crate) fn severity(&self) -> Severity {
-        self.answers.iter().map(|answer| Severity::of(&answer.findings)).max().unwrap_or_default()
-    }
-
-    pub(crate) fn headline(&self) -> &'static str {
-        match self.severity() {
-            Severity::Ok => "No obstacle to Systole was found on this node.",
-            Severity::Warning => "Systole can run on this node, but some things would change.",
-            Severity::Critical => "Do not migrate this node yet.",
-            Severity::Unknown => "This node could not be examined completely.",
-        }
+    /// Returns the questions with their answers. Nobody has to act on the safeguards, so only the JSON lists them.
+    pub(crate) fn questions(&self) -> [(&'static str, &Answer); 3] {
+        [
+            ("Would Systole start here?", &self.start.answer),
+            ("Would it have decided the same?", &self.decisions.answer),
+            ("Will my programs still run?", &self.programs.answer),
+        ]
     }
 }
 
@@ -62,37 +96,20 @@ fn answer_word(findings: &[Finding]) -> &'static str {
     }
 }
 
-fn answer_decisions(Replayed { replay, saved, mut findings }: Replayed) -> Answer {
+fn answer_decisions(replay::Replayed { replay, saved, mut findings }: replay::Replayed) -> Decisions {
     findings.extend(replay.findings());
-    let differing: Vec<&String> = replay.differing().collect();
+    let differing: Vec<String> = replay.differing().cloned().collect();
     let word = if replay.compared == 0 { "Not tested" } else { answer_word(&findings) };
     let inputs = count(saved, "saved input");
-    Answer {
-        key: "decisions",
-        question: "Would it have decided the same?",
-        summary: format!("{word}: {} of {inputs} replayed, {} with a difference.", replay.compared, differing.len()),
-        details: json!({ "saved": saved, "replayed": replay.compared, "differing": differing }),
-        findings,
-    }
+    let summary = format!("{word}: {} of {inputs} replayed, {} with a difference.", replay.compared, differing.len());
+    Decisions { answer: Answer::new(summary, findings), saved, replayed: replay.compared, differing }
 }
 
-fn answer_programs(programs: &[Program], mut findings: Vec<Finding>) -> Answer {
-    findings.extend(programs.iter().map(Program::finding));
-    let describe = |program: &Program| {
-        let missing = json!({ "alongside": program.missing_alongside, "standalone": program.missing_standalone });
-        json!({ "path": program.path, "running": program.is_running, "missing": missing })
-    };
-    let found = count(programs.len(), "user");
-    Answer {
-        key: "programs",
-        question: "Will my programs still run?",
-        summary: format!(
-            "{}: {found} of the cluster libraries found, apart from the stack itself.",
-            answer_word(&findings)
-        ),
-        details: json!({ "files": programs.iter().map(describe).collect::<Value>() }),
-        findings,
-    }
+fn answer_programs((files, mut findings): (Vec<Program>, Vec<Finding>)) -> Programs {
+    findings.extend(files.iter().map(Program::finding));
+    let (word, found) = (answer_word(&findings), count(files.len(), "user"));
+    let summary = format!("{word}: {found} of the cluster libraries found, apart from the stack itself.");
+    Programs { answer: Answer::new(summary, findings), files }
 }
 
 fn answer_safeguards(relevant: Option<Vec<Finding>>) -> Answer {
@@ -101,13 +118,7 @@ fn answer_safeguards(relevant: Option<Vec<Finding>>) -> Answer {
         Some([]) => "None that is turned on.",
         Some(_) => "These; the cluster property disabled-safeguards turns them off.",
     };
-    Answer {
-        key: "safeguards",
-        question: "Which safeguards concern this configuration?",
-        summary: summary.to_owned(),
-        findings: relevant.unwrap_or_default(),
-        details: json!({}),
-    }
+    Answer::new(summary.to_owned(), relevant.unwrap_or_default())
 }
 
 /// Examines this node. The error is a text for users.
@@ -127,23 +138,20 @@ pub(crate) async fn run(
     host::lower_priority().await?;
 
     let start::Start { release, status, findings } = start::examine(upgrader).await;
-    let start = Answer {
-        key: "start",
-        question: "Would Systole start here?",
-        summary: format!("{}: examined as Pacemaker {}.", answer_word(&findings), release.version()),
-        details: json!({ "release": release.version().to_string() }),
-        findings,
+    let summary = format!("{}: examined as Pacemaker {}.", answer_word(&findings), release.version());
+    let start = Start { answer: Answer::new(summary, findings), release: release.version().to_string() };
+    let programs = answer_programs(programs::examine(&options.programs, release, progress));
+    let limit = Duration::from_secs(options.time_limit.into());
+    let decisions = answer_decisions(replay::run(options.inputs.as_deref(), limit, release, upgrader, progress).await);
+    let safeguards = answer_safeguards(status.as_ref().map(safeguards::find_relevant));
+
+    let answers = [&start.answer, &decisions.answer, &programs.answer];
+    let verdict = answers.map(|answer| Severity::of(&answer.findings)).into_iter().max().unwrap_or_default();
+    let summary = match verdict {
+        Severity::Ok => "No obstacle to Systole was found on this node.",
+        Severity::Warning => "Systole can run on this node, but some things would change.",
+        Severity::Critical => "Do not migrate this node yet.",
+        Severity::Unknown => "This node could not be examined completely.",
     };
-
-    let (programs, gaps) = programs::examine(&options.programs, release, progress);
-    let time_limit = Duration::from_secs(options.time_limit.into());
-    let replayed = replay::run(options.inputs.as_deref(), time_limit, release, upgrader, progress).await;
-
-    let relevant = status.as_ref().map(safeguards::find_relevant);
-    let mut answers =
-        [start, answer_decisions(replayed), answer_programs(&programs, gaps), answer_safeguards(relevant)];
-    for answer in &mut answers {
-        answer.findings.sort_by_key(|finding| Reverse(finding.severity));
-    }
-    Ok(Preflight { answers })
+    Ok(Preflight { verdict, summary, scope: SCOPE, start, decisions, programs, safeguards })
 }

@@ -77,10 +77,8 @@ impl Search {
                 is_user
             }
             Err(reason) => {
-                self.report_unreadable(
-                    path,
-                    &format!("names a cluster library, but its symbols cannot be read: {reason}"),
-                );
+                let problem = format!("names a cluster library, but its symbols cannot be read: {reason}");
+                self.report_unreadable(path, &problem);
                 true
             }
         }

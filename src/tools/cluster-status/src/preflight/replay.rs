@@ -64,7 +64,7 @@ fn find_simulator() -> Result<PathBuf, String> {
 /// Returns a saved CIB with upstream's graph for it, or the reason for skipping it.
 async fn simulate(simulator: &Path, file: &Path, limit: Duration) -> Result<(Document, Document), String> {
     if !file.is_file() {
-        return Err("it is no regular file".to_owned());
+        return Err("it is not a regular file".to_owned());
     }
 
     // The scheduler may overwrite the file at any time, so both sides get one copy.
@@ -121,7 +121,7 @@ pub(super) async fn run(
         let name = file.file_name().unwrap_or_default().to_string_lossy();
         let outcome = simulate(&simulator, file, deadline.saturating_duration_since(Instant::now())).await;
         if Instant::now() >= deadline {
-            let text = format!("The time was up before the oldest {}", count(files.len() - done, "input"));
+            let text = format!("The time limit was reached before the oldest {}", count(files.len() - done, "input"));
             note(Severity::Ok, "time-limit", text, "To replay more, raise --time-limit");
             break;
         }

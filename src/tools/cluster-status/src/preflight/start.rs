@@ -114,12 +114,8 @@ impl Start {
             self.findings.extend(start::judge_corosync(file, outcome));
         } else {
             let text = format!("Reading {file} timed out");
-            self.findings.push(unexamined(
-                Severity::Unknown,
-                file,
-                text,
-                "Check that the nodes' names can be resolved",
-            ));
+            let advice = "Check that the nodes' names can be resolved";
+            self.findings.push(unexamined(Severity::Unknown, file, text, advice));
         }
     }
 

@@ -7,7 +7,7 @@ use super::Shared;
 use crate::{
     cibs::{self, Upgrader},
     incidents::Listing,
-    json,
+    json::{self, forecasts, history},
     page::{self, answers, timeline},
     questions::{self, Change, Planned},
     report, surroundings,
@@ -25,7 +25,7 @@ use axum::{
 };
 use core_status::{Input, printable};
 use core_types::paths;
-use serde_json::Value;
+use serde::Serialize;
 use std::{fs, sync::Arc};
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore},
@@ -82,11 +82,11 @@ pub(super) fn wants_json(RawQuery(query): &RawQuery) -> bool {
     query.as_deref() == Some("json")
 }
 
-pub(super) fn json_response(value: &Value) -> Response {
+pub(super) fn json_response(value: &impl Serialize) -> Response {
     ([(header::CONTENT_TYPE, "application/json")], json::line(value)).into_response()
 }
 
-fn page_response(section: Option<&str>, title: &str, content: &maud::Html) -> Response {
+pub(super) fn page_response(section: Option<&str>, title: &str, content: &maud::Html) -> Response {
     Html(page::page(section, title, content)).into_response()
 }
 
@@ -124,9 +124,8 @@ async fn work<T: Send + 'static>(
 
 async fn serve_resource(State(shared): State<Shared>, Path(id): Path<String>) -> Reply {
     let (turn, input) = shared.take_turn().await?;
-    let name = id.clone();
-    let explain = move || report::explain(input, &name).ok_or_else(|| "There is no such resource.".to_owned());
-    Ok(page_response(None, &id, &answers::resource(&id, &work(turn, explain).await?)))
+    let scores = work(turn, move || report::explain(input, &id)).await?;
+    Ok(page_response(None, &scores.resource, &answers::resource(&scores)))
 }
 
 async fn serve_check(State(shared): State<Shared>, query: RawQuery, request: HeaderMap) -> Reply {
@@ -134,7 +133,7 @@ async fn serve_check(State(shared): State<Shared>, query: RawQuery, request: Hea
     let reason = view.report.problem.as_deref().unwrap_or("The first check is still running. Try again soon.");
     let checked = view.checked.as_ref().ok_or_else(|| unavailable(reason))?;
     Ok(if wants_json(&query) {
-        json_response(&json::check(checked))
+        json_response(&forecasts::check(checked))
     } else {
         live_response(&request, &view, || page_response(Some("/check"), "Check", &answers::check(checked)))
     })
@@ -142,11 +141,8 @@ async fn serve_check(State(shared): State<Shared>, query: RawQuery, request: Hea
 
 /// Returns the names of the shadow CIBs in the cluster's own folder.
 fn shadow_names() -> Vec<String> {
-    let files = fs::read_dir(paths::CIB)
-        .into_iter()
-        .flatten()
-        .flatten()
-        .filter_map(|entry| entry.file_name().into_string().ok());
+    let entries = fs::read_dir(paths::CIB).into_iter().flatten().flatten();
+    let files = entries.filter_map(|entry| entry.file_name().into_string().ok());
     let mut names: Vec<String> = files.filter_map(|file| Some(file.strip_prefix(SHADOW)?.to_owned())).collect();
     names.sort();
     names
@@ -155,7 +151,7 @@ fn shadow_names() -> Vec<String> {
 async fn serve_shadows(State(shared): State<Shared>, query: RawQuery) -> Response {
     let names = shadow_names();
     if wants_json(&query) {
-        json_response(&names.into())
+        json_response(&names)
     } else {
         page_response(Some("/preview"), "Preview", &answers::shadows(&shared.viewer.view().report, &names))
     }
@@ -167,12 +163,8 @@ async fn serve_preview(State(shared): State<Shared>, Path(name): Path<String>, q
     }
     let path = std::path::Path::new(paths::CIB).join(format!("{SHADOW}{name}"));
     // the messages of the schema can quote values
-    let refusal = |_| {
-        not_found(&format!(
-            "The shadow CIB cannot be used. For the reason, run: cluster-status preview {}",
-            core_diagnosis::shell_word(&path.to_string_lossy())
-        ))
-    };
+    let command = format!("cluster-status preview {}", core_diagnosis::shell_word(&path.to_string_lossy()));
+    let refusal = |_| not_found(&format!("The shadow CIB cannot be used. For the reason, run: {command}"));
     let read = |current: &Input| {
         Upgrader::open().and_then(|upgrader| questions::read_change(&upgrader, &current.cib, &path)).map_err(refusal)
     };
@@ -206,7 +198,7 @@ async fn answer_preview(
         let planned = Planned::of(current, new, &found, &mut |_, _, _| ());
         let previewed = planned.check(&found, &mut |_, _, _| ());
         Ok(if is_json {
-            json_response(&json::preview(&planned, &previewed))
+            json_response(&forecasts::preview(&planned, &previewed))
         } else {
             page_response(Some("/preview"), &name, &answers::preview(&name, &planned, &previewed))
         })
@@ -221,7 +213,7 @@ async fn serve_why(State(shared): State<Shared>, Path(id): Path<String>, query: 
     why.add_cluster().await.map_err(|reason| unavailable(&reason))?;
     work(turn, move || {
         why.answer(|found| match wants_json(&query) {
-            true => json_response(&json::why(&id, found)),
+            true => json_response(&history::why(&id, found)),
             false => page_response(None, &id, &answers::why(&id, &found.tell(&clock))),
         })
     })
@@ -233,7 +225,7 @@ async fn serve_incidents(State(shared): State<Shared>, query: RawQuery) -> Reply
         let stored = shared.viewer.journal.lock();
         let listing = Listing::of(&stored);
         Ok(if wants_json(&query) {
-            json_response(&json::incidents(&listing))
+            json_response(&history::incidents(&listing))
         } else {
             page_response(Some("/incidents"), "Incidents", &timeline::list(&listing))
         })
@@ -247,7 +239,7 @@ async fn serve_incident(State(shared): State<Shared>, Path(id): Path<i64>, query
         let listing = Listing::of(&stored);
         let incident = listing.find(id)?;
         Ok(if wants_json(&query) {
-            json_response(&json::timeline(incident, listing.now))
+            json_response(&history::timeline(incident, listing.now))
         } else {
             page_response(Some("/incidents"), &incident.cause, &timeline::incident(&listing, incident))
         })

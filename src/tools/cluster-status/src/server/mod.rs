@@ -12,7 +12,7 @@ use axum::{
     extract::{RawQuery, Request, State},
     http::{HeaderMap, HeaderValue, StatusCode, header},
     middleware::{self, Next},
-    response::{Html, IntoResponse, Response},
+    response::{IntoResponse, Response},
     routing::get,
 };
 use std::{
@@ -59,20 +59,14 @@ impl Shared {
 
 /// Returns the routes for the page, events and metrics. They accept only requests that name the local host.
 pub(crate) fn pages(viewer: Viewer) -> Router {
-    let shared = Shared::new(viewer.clone());
+    let file = |kind: &'static str, text: &'static str| get(([(header::CONTENT_TYPE, kind)], text));
     Router::new()
         .route("/", get(serve_overview))
         .merge(answers::routes())
         .route("/events", get(stream_events))
-        .route(
-            "/style.css",
-            get(|| async { ([(header::CONTENT_TYPE, "text/css")], include_str!("../page/style.css")) }),
-        )
-        .route(
-            "/script.js",
-            get(|| async { ([(header::CONTENT_TYPE, "text/javascript")], include_str!("../page/script.js")) }),
-        )
-        .with_state(shared)
+        .route("/style.css", file("text/css", include_str!("../page/style.css")))
+        .route("/script.js", file("text/javascript", include_str!("../page/script.js")))
+        .with_state(Shared::new(viewer.clone()))
         .merge(only_metrics(viewer))
         .fallback(|| async { (StatusCode::NOT_FOUND, "There is no such page.\n") })
         .layer(middleware::from_fn(answers::frame_refusal))
@@ -89,7 +83,7 @@ fn only_metrics(viewer: Viewer) -> Router {
     let answer = |State(viewer): State<Viewer>| async move {
         let view = viewer.view();
         let checked = view.checked.as_deref();
-        let disks = viewer.disks.state(crate::disks::CACHE_TIME).await;
+        let disks = viewer.disks.state().await;
         let text = metrics(&view.report, checked, &disks, &viewer.journal.lock(), sys_cib::now().timestamp());
         ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], text)
     };
@@ -126,11 +120,8 @@ async fn serve_overview(State(shared): State<Shared>, query: RawQuery, request: 
         return answers::json_response(&json::state(&view.report));
     }
     let title = if view.report.name.is_empty() { "Cluster" } else { &view.report.name };
-    let render = || {
-        Html(page::page(Some("/"), title, &maud::Html::from_already_escaped(page::content(&view).to_owned())))
-            .into_response()
-    };
-    answers::live_response(&request, &view, render)
+    let content = || maud::Html::from_already_escaped(page::content(&view).to_owned());
+    answers::live_response(&request, &view, || answers::page_response(Some("/"), title, &content()))
 }
 
 /// Sends each event as a line of JSON.
@@ -141,8 +132,8 @@ async fn stream_events(State(shared): State<Shared>) -> Response {
     let lines = BroadcastStream::new(shared.viewer.events()).map(move |event| {
         let _held = &slot;
         Ok::<_, Infallible>(Bytes::from(match event {
-            Ok(notice) => notice.line(),
-            Err(BroadcastStreamRecvError::Lagged(count)) => Notice::missed(count).line(),
+            Ok(notice) => json::line(&*notice),
+            Err(BroadcastStreamRecvError::Lagged(count)) => json::line(&Notice::missed(count)),
         }))
     });
     ([(header::CONTENT_TYPE, "application/x-ndjson")], Body::from_stream(lines)).into_response()
@@ -153,10 +144,8 @@ async fn stream_events(State(shared): State<Shared>) -> Response {
 pub(crate) fn bind_socket(path: &std::path::Path) -> io::Result<UnixListener> {
     if let Ok(existing) = fs::symlink_metadata(path) {
         if !existing.file_type().is_socket() {
-            return Err(io::Error::new(
-                io::ErrorKind::AlreadyExists,
-                "exists and is not a socket; choose another path",
-            ));
+            let text = "exists and is not a socket; choose another path";
+            return Err(io::Error::new(io::ErrorKind::AlreadyExists, text));
         }
         if UnixStream::connect(path).is_err_and(|error| error.kind() == io::ErrorKind::ConnectionRefused) {
             fs::remove_file(path)?;
@@ -191,7 +180,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_slow_reader_is_told_of_the_first_event_beyond_the_limit() {
-        for (count, expected) in [(1024, "\"connection\"".to_owned()), (1025, Notice::missed(1).line())] {
+        for (count, expected) in [(1024, "\"connection\"".to_owned()), (1025, json::line(&Notice::missed(1)))] {
             let (watcher, shared) = watch();
             let mut lines = stream_events(State(shared)).await.into_body().into_data_stream();
             watcher.send_events(vec![events::Event::of_connection(true); count]);

@@ -8,11 +8,11 @@ pub(crate) mod sandbox;
 use crate::{
     cibs::Upgrader,
     corosync,
-    daemons::{self, ANSWER_TIMEOUT},
+    daemons::{self, ANSWER_TIMEOUT, Attributes},
     surroundings::Cluster,
 };
 use core_diagnosis::{
-    Certainty, Finding, NodeReport, Readiness, Severity, Silence, Source, Surroundings,
+    Certainty, Finding, NodeReport, Readiness, Severity, Silence, Source, Surroundings, Unanswered,
     verify::{self, Host, Query},
 };
 use core_status::{Input, Status};
@@ -58,11 +58,12 @@ impl Verified {
         self.readiness.tests(&self.node).map(|(_, evidence)| evidence.certainty).max().unwrap_or(Certainty::NotTested)
     }
 
-    /// Returns critical if this node is not ready, and a warning for other findings.
+    /// Returns critical if this node is not ready, unknown if a source has not answered, and a warning for other findings.
     pub(crate) fn severity(&self) -> Severity {
         match Severity::of(&self.findings) {
             Severity::Ok => Severity::Ok,
             _ if self.certainty() == Certainty::Broken => Severity::Critical,
+            _ if self.findings.iter().any(|finding| finding.severity == Severity::Unknown) => Severity::Unknown,
             _ => Severity::Warning,
         }
     }
@@ -151,10 +152,11 @@ pub(crate) async fn validate_change(
 /// Sends a node's report to all nodes, and waits until the cluster has delivered it.
 async fn publish(node: &str, is_remote: bool, report: &NodeReport) -> core_diagnosis::Answer<()> {
     let value = report.encode();
-    daemons::write_attribute(NodeReport::ATTRIBUTE, &value, node, is_remote).await?;
+    let daemon = Attributes::connect().await?;
+    daemon.write(NodeReport::ATTRIBUTE, &value, node, is_remote).await?;
     let echo = async {
         loop {
-            let values = daemons::read_attribute(NodeReport::ATTRIBUTE).await.map_err(|missing| missing.1)?;
+            let values = daemon.read(NodeReport::ATTRIBUTE).await.map_err(|missing| missing.1)?;
             if values.iter().any(|(name, own)| name.eq_ignore_ascii_case(node) && own.as_ref() == Some(&value)) {
                 return Ok::<_, Silence>(());
             }
@@ -182,10 +184,14 @@ pub(crate) async fn run(input: Input, mut surroundings: Surroundings, journal: &
     let published = publish(&name, status.is_guest_or_remote(node), &report).await;
     published.map_err(|missing| format!("The results were not published. {missing}"))?;
     // This also stores the new defects.
-    surroundings.reports = Cluster::ask(journal).await.survey.surroundings().reports.clone();
+    let Surroundings { reports, unanswered, .. } = Cluster::ask(journal).await.survey.surroundings().clone();
+    surroundings.reports = reports;
 
     let readiness = Readiness::read(&status, &surroundings);
     let mut findings = readiness.findings().to_vec();
+    // Without these, the defects of other nodes would be missing.
+    let needed = unanswered.iter().filter(|missing| matches!(missing.0, Source::Attributes | Source::Defects));
+    findings.extend(needed.map(Unanswered::finding));
     if let Err(text) = stored.and_then(|_| files::store_memory(&memory)) {
         let advice = "Make room for the file, or remove it. Until then, verify forgets real runs and fencings";
         findings.push(Finding::new(Severity::Warning, "verify-memory", &name, text).advise(advice));

@@ -1,9 +1,8 @@
-//! Describes the readiness of nodes in words and as JSON.
+//! Describes the readiness of nodes in words.
 
 use super::Verified;
 use crate::text::{count, time};
 use core_diagnosis::{Certainty, Evidence, Readiness, Subject};
-use serde_json::{Value, json};
 
 /// Returns how often each certainty occurs.
 pub(crate) fn tally(all: impl Iterator<Item = Certainty>) -> [(Certainty, usize); 3] {
@@ -53,32 +52,6 @@ pub(crate) fn describe_nodes(readiness: &Readiness) -> impl Iterator<Item = Stri
         };
         format!("{node}: {} (tested {time} ago)", describe_tally(tally_node(readiness, node)))
     })
-}
-
-/// Returns the readiness of each node. A node that was never tested has no tests.
-pub(crate) fn readiness_json(readiness: &Readiness) -> Value {
-    let test = |(subject, evidence): (&Subject, &Evidence)| {
-        let (kind, resource, target) = match subject {
-            Subject::Resource(id) => ("resource", Some(id), None),
-            Subject::Fencing { device, target } => ("fencing", Some(device), Some(target)),
-            Subject::Promotion(id) => ("promotion", Some(id), None),
-            Subject::Sbd => ("sbd", None, None),
-        };
-        let reason = Some(&evidence.reason).filter(|reason| !reason.is_empty());
-        json!({
-            "kind": kind,
-            "resource": resource,
-            "target": target,
-            "certainty": evidence.certainty.name(),
-            "reason": reason,
-            "last_worked": evidence.worked_at,
-        })
-    };
-    let node = |(node, at): (&str, Option<i64>)| {
-        let tests: Vec<Value> = if at.is_some() { readiness.tests(node).map(test).collect() } else { Vec::new() };
-        json!({ "node": node, "time": at, "age_seconds": at.map(age), "tests": tests })
-    };
-    readiness.nodes().map(node).collect()
 }
 
 impl Verified {

@@ -199,7 +199,7 @@ impl Cluster {
             let resources: BTreeSet<Resource> =
                 witnesses.states.iter().flat_map(|(_, state)| state.keys().map(|(resource, _)| *resource)).collect();
             for resource in resources {
-                let own: Vec<_> = all.iter().copied().filter(|own| own.fall.place.resource == resource.id()).collect();
+                let own: Vec<_> = all.iter().copied().filter(|own| own.loss.place.resource == resource.id()).collect();
                 for level in [Level::Started, Level::Promoted] {
                     witnesses.check_downtime(resource, level, &witness.journal, self.millis()).map_err(flaw)?;
                 }
@@ -211,7 +211,7 @@ impl Cluster {
                 }
             }
             let causes: Vec<_> =
-                all.iter().map(|own| (own.fall.place.resource.as_str(), without_time(&own.fall.cause))).collect();
+                all.iter().map(|own| (own.loss.place.resource.as_str(), without_time(&own.loss.cause))).collect();
             match first.get_or_insert((name, causes.clone())) {
                 (other, theirs) if *theirs != causes => {
                     return Err(flaw(format!("has {causes:?}, but {other} {theirs:?}")));
@@ -224,7 +224,7 @@ impl Cluster {
 
     /// Checks that the first cause of an interruption has happened, and that it is the direct one if there is such.
     fn check_cause(&self, truth: &Witnesses, resource: Resource, own: &Interruption<'_>) -> Result<(), String> {
-        let (cause, at) = (&own.fall.cause, own.at);
+        let (cause, at) = (&own.loss.cause, own.at);
         let host = cause.node.as_deref().and_then(Host::named);
         let since = |times: &BTreeMap<usize, Millis>| {
             host.and_then(|host| times.get(&host.0).copied()).filter(|time| *time <= at)
@@ -265,12 +265,12 @@ impl Cluster {
             Origin::Unseen => {
                 let was_lost_at_begin =
                     |time: Millis| since(&truth.troubled).is_some_and(|lost| (at - time - lost).abs() <= DELAY);
-                is_any_troubled && own.fall.unnoticed.is_none_or(|time| time > DETECTION || was_lost_at_begin(time))
+                is_any_troubled && own.loss.unnoticed.is_none_or(|time| time > DETECTION || was_lost_at_begin(time))
             }
         };
-        let place = Host::named(&own.fall.place.node);
+        let place = Host::named(&own.loss.place.node);
         let is_powered_off =
-            truth.has_step(at - DELAY, |step| Some(step) == place.map(Step::PowerOff)) && own.fall.is_presumed;
+            truth.has_step(at - DELAY, |step| Some(step) == place.map(Step::PowerOff)) && own.loss.is_presumed;
         let is_direct =
             !is_powered_off || (cause.origin, host) == (Origin::Loss, place) || cause.origin == Origin::Fencing;
         if is_true && is_direct {
@@ -299,7 +299,7 @@ fn admits_other_partition(journal: &Journal, own: &Interruption<'_>, at: Millis)
     let changes = journal.entries().iter().filter(|entry| matches!(entry.fact, Fact::Quorum(_)));
     let (earlier, later): (Vec<_>, Vec<_>) =
         changes.filter(|entry| entry.at <= at + DETECTION).partition(|entry| entry.at <= at);
-    let account = journal.account(&own.fall.place.resource, own.at, None);
+    let account = journal.account(&own.loss.place.resource, own.at, None);
     earlier.last().into_iter().chain(&later).any(|entry| entry.fact == Fact::Quorum(false))
         && account.is_some_and(|account| account.tell(&format_duration).concat().contains("may have run in another"))
 }
@@ -364,7 +364,7 @@ impl Witnesses {
     fn check_downtime(&self, resource: Resource, level: Level, journal: &Journal, end: Millis) -> Result<(), String> {
         let mut outages = journal.interruptions();
         outages
-            .retain(|own| own.fall.place.resource == resource.id() && own.fall.left < level && level <= own.fall.from);
+            .retain(|own| own.loss.place.resource == resource.id() && own.loss.left < level && level <= own.loss.from);
         let begin = self.states[0].0;
         let times = |own: &Interruption<'_>| -> Range<Millis> { own.downtime(end) };
         let slack = DELAY + if self.troubled.is_empty() { 0 } else { DETECTION };
@@ -376,7 +376,7 @@ impl Witnesses {
                 !own.end.is_some_and(|end| end.is_found) && (own.at + slack..times(own).end - slack).contains(&at)
             };
             let is_allowed = |own: &Interruption<'_>| {
-                (own.fall.unnoticed.map_or(begin, |time| own.at - time) - slack..times(own).end + DELAY).contains(&at)
+                (own.loss.unnoticed.map_or(begin, |time| own.at - time) - slack..times(own).end + DELAY).contains(&at)
             };
             let seconds = (at - begin) / 100;
             if is_certain

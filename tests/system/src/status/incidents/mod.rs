@@ -48,7 +48,7 @@ const INCIDENTS: [(&str, Fault, &[&str]); 10] = [
     (
         "web",
         Fault::Script("touch /run/sick-db"),
-        &["began with db: its monitor failed on HERE: 'no space left'. web followed"],
+        &["began with db: its monitor failed on HERE: 'no space left'. This affected web"],
     ),
     (
         "db",
@@ -62,12 +62,12 @@ const INCIDENTS: [(&str, Fault, &[&str]); 10] = [
     (
         "web",
         Fault::Script("crm_resource --ban -r db"),
-        &["location cli-ban-db-on-HERE kept it from HERE", "was added by root with crm_resource on HERE"],
+        &["location cli-ban-db-on-HERE kept it away from HERE", "was added by root with crm_resource on HERE"],
     ),
     (
         "web",
         Fault::Script("attrd_updater -n link -U down"),
-        &["location needs-link kept it from HERE, where link was down"],
+        &["location needs-link kept it away from HERE, where link was down"],
     ),
     ("web", Fault::Script("crm_standby -v on"), &["HERE was in standby"]),
     (
@@ -81,7 +81,7 @@ const INCIDENTS: [(&str, Fault, &[&str]); 10] = [
         Fault::Script("touch /run/stuck-web /run/sick-web"),
         &["began with web: its stop failed on HERE", "HERE was fenced at"],
     ),
-    ("web", Fault::LossWithoutFencing, &["HERE was lost", "after that had failed"]),
+    ("web", Fault::LossWithoutFencing, &["HERE was lost", "after fencing had failed"]),
     ("web", Fault::LossOfDc, &["HERE was lost", "HERE was fenced at"]),
 ];
 

@@ -48,7 +48,7 @@ const OBSTACLES: [(&str, &str); 14] = [
     ("warning", "/opt/variable would not run"),
     ("warning", "/run/deleted (running) would not run"),
     ("warning", "election-timeout=0"),
-    ("warning", "Everything, which is no safeguard"),
+    ("warning", "Everything, which is not a safeguard"),
     ("warning", "FailuresAwaitRecovery"),
     ("ok", "/opt/public finds its symbols"),
     ("ok", "systemd skips API_TOKEN"),

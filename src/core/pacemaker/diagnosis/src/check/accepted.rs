@@ -14,7 +14,7 @@ impl Accepted {
     /// A text for users, if the file is in UTF-16 or a line has no reason.
     pub fn parse(content: &[u8]) -> Result<Accepted, String> {
         if content.contains(&0) {
-            return Err("the file is in UTF-16, or no text. Save it as UTF-8".to_owned());
+            return Err("the file is in UTF-16, or is not text. Save it as UTF-8".to_owned());
         }
         let text = String::from_utf8_lossy(content).replace("\r\n", "\n").replace(['\u{feff}', '\u{200b}'], "");
         let lines = (1..).zip(text.split(['\n', '\r']).map(str::trim));
@@ -29,7 +29,7 @@ impl Accepted {
     /// Turns a finding into a remark if it is accepted.
     #[must_use]
     pub fn apply(&self, finding: Finding) -> Finding {
-        let Some(reason) = self.0.get(&finding.id()) else { return finding };
+        let Some(reason) = self.0.get(&finding.id) else { return finding };
         let text = format!("{} (accepted: {reason})", finding.text);
         Finding { severity: Severity::Ok, text, advice: String::new(), ..finding }
     }

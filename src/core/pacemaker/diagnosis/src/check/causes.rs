@@ -48,7 +48,7 @@ impl Bench {
             Some(node) => Some(self.why_unfenced(outlook, node, survivors)),
             None => None,
         };
-        let mut all: Vec<Down> = general.iter().filter(|_| !outlook.unfenced.is_empty()).cloned().collect();
+        let mut all = if outlook.unfenced.is_empty() { Vec::new() } else { Vec::from_iter(general.clone()) };
         for name in outlook.changed.keys().filter(|name| self.is_down(outlook, name)) {
             let Some(down) = general.clone().or_else(|| self.why_down(outlook, plan, name)) else { continue };
             add_down(&mut all, name, down);
@@ -74,7 +74,7 @@ impl Bench {
                 || instances.iter().any(|own| own.node == node && own.is_promoted)
         });
         let resources: Vec<String> = only_there.map(|(name, _)| name.clone()).collect();
-        let reason = format!("the cluster tries to connect to {node} for ever, and starts elsewhere can wait for that");
+        let reason = format!("the cluster tries to connect to {node} forever, which can block starts on other nodes");
         (is_endless && !resources.is_empty())
             .then(|| Down { resources, ..Down::because(reason, format!("Set a reconnect_interval for {node}")) })
     }
@@ -96,12 +96,9 @@ impl Bench {
         let lacks_promotion = |motive: &Motive| {
             let Ground::Tie { other, bond: Bond::With | Bond::After, .. } = &motive.ground else { return None };
             let parts = status.resources.primitives(status.resources.find_for_user(other)?);
-            let runs = |name: &&str| outlook.changed.get(*name).is_some_and(|instances| !instances.is_empty());
-            parts
-                .into_iter()
-                .filter_map(|part| service_of(status, part))
-                .filter(runs)
-                .find(|name| self.is_down(outlook, name))
+            let runs = |name: &str| outlook.changed.get(name).is_some_and(|instances| !instances.is_empty());
+            let mut services = parts.into_iter().filter_map(|part| service_of(status, part));
+            services.find(|name| runs(name) && self.is_down(outlook, name))
         };
         if let Some(clone) = first.motives.iter().find_map(lacks_promotion) {
             return self.why_down(outlook, plan, clone);
@@ -120,13 +117,11 @@ impl Bench {
     /// Returns why a node is never fenced.
     fn why_unfenced(&self, outlook: &Outlook, node: &str, survivors: &[&str]) -> Down {
         if !outlook.has_quorum && self.votes.is_device_silent {
-            let reason = format!("the quorum device does not vote, so that there is no quorum to fence {node}");
+            let reason = format!("the quorum device does not vote, so there is no quorum to fence {node}");
             Down::because(reason, advice::QUORUM_DEVICE)
         } else if !outlook.has_quorum {
-            Down::because(
-                format!("the other nodes have no quorum, and {node} is never fenced"),
-                advice::for_quorum(&self.status),
-            )
+            let reason = format!("the other nodes have no quorum, and {node} is never fenced");
+            Down::because(reason, advice::for_quorum(&self.status))
         } else if matches!(outlook.fault, Fault::LossWithoutDevice { .. }) {
             let advice = "Add a second device or sbd as another fencing level";
             Down::because(format!("nothing else can fence {node}"), advice)
@@ -167,7 +162,7 @@ impl Bench {
             true => format!("{id} may not run on the other nodes"),
             false => format!("with symmetric-cluster=false, no location constraint allows {id} on the other nodes"),
         };
-        (reason, format!("Allow {id} on another node than {target}"))
+        (reason, format!("Allow {id} on a node other than {target}"))
     }
 
     /// Returns what keeps the nodes `delegates` from using the devices of a node, as an addition to a sentence, and what to do.
@@ -197,10 +192,10 @@ impl Bench {
             self.coverage.unusable(node, delegates).into_iter().filter_map(explain).unzip();
         if obstacles.is_empty() {
             let advice = if self.coverage.levels(node).is_empty() {
-                format!("Add a fence device for {node}, or list it in the pcmk_host_map of one that can switch it")
+                format!("Add a fence device for {node}, or list it in the pcmk_host_map of an existing device")
             } else {
                 format!(
-                    "Correct the fencing levels of {node}: each names a device that is missing or not for that node"
+                    "Correct the fencing levels of {node}: each names a device that is missing or does not serve that node"
                 )
             };
             return (String::new(), advice);

@@ -7,6 +7,7 @@ use crate::{
         repair_advice,
         subjects::{is_sbd_agent, last_fencing},
     },
+    unique,
 };
 use core_cib_model::values::INFINITY;
 use core_fencer::Coverage;
@@ -45,6 +46,12 @@ pub(super) fn restrict(coverage: &mut Coverage, readiness: &Readiness, failed: &
 /// Returns the id under which the resource of a call is tested.
 fn tested_id(call: &Call) -> &str {
     without_instance(&call.resource)
+}
+
+/// Returns what the node of a call must be ready for.
+fn subject_of(call: &Call) -> Subject {
+    let id = tested_id(call).to_owned();
+    if call.task == Task::Promote { Subject::Promotion(id) } else { Subject::Resource(id) }
 }
 
 /// Returns whether a call needs its node to be ready for a service. A fence device works without being started.
@@ -115,6 +122,14 @@ pub(super) fn unfit_promotions(bench: &Bench, calls: &[Call]) -> Vec<Down> {
     calls.iter().filter(|call| call.task == Task::Promote).filter_map(describe).collect()
 }
 
+/// Returns the defects that may still concern some calls, although they were found with other parameters or in another role. To
+/// a user from whom ACLs hide parameters, every defect of that resource looks like that.
+pub(super) fn former_defects(bench: &Bench, calls: &[Call]) -> Vec<String> {
+    let takeovers = calls.iter().filter(|call| is_takeover(bench, call)).map(|call| (&call.node, subject_of(call)));
+    let doubted = takeovers.filter(|(node, subject)| bench.readiness.was_broken(subject, node));
+    doubted.map(|(node, subject)| format!("{node} was not ready for {subject} when verify last tested it")).collect()
+}
+
 /// Returns what `verify` has found against fencing a target with a device, and what to do.
 pub(super) fn fencing_obstacle(
     bench: &Bench,
@@ -165,7 +180,7 @@ fn fencing_doubts(bench: &Bench, target: &str, delegates: &[&str], broken: Optio
 }
 
 fn unresolved(finding: &Finding) -> String {
-    format!("the finding {} is unresolved", finding.id())
+    format!("the finding {} is unresolved", finding.id)
 }
 
 /// Returns the doubt that a warning casts on a resource whose tests have passed.
@@ -197,7 +212,7 @@ pub(super) fn assumptions(
         doubts.extend(fencing_doubts(bench, target, delegates, outlook.fault.broken_device()));
     }
     doubts.extend(untested_takeovers(bench, calls, failed));
-    without_repeats(doubts)
+    unique(doubts)
 }
 
 /// Returns what is not tested about the starts and promotions among some calls.
@@ -206,15 +221,8 @@ pub(super) fn untested_takeovers(bench: &Bench, calls: &[Call], failed: &FailedS
     let mut doubts: Vec<String> =
         failed.iter().map(|(resource, node)| format!("{resource} first fails to start on {node}")).collect();
     for call in calls.iter().filter(|call| is_takeover(bench, call)) {
-        let id = tested_id(call).to_owned();
-        let subject = if call.task == Task::Promote { Subject::Promotion(id) } else { Subject::Resource(id) };
+        let subject = subject_of(call);
         doubts.extend(bench.readiness.doubt(&subject, &call.node).or_else(|| warning_about(bench, tested_id(call))));
     }
-    without_repeats(doubts)
-}
-
-fn without_repeats(mut doubts: Vec<String>) -> Vec<String> {
-    let mut seen = BTreeSet::new();
-    doubts.retain(|doubt| seen.insert(doubt.clone()));
-    doubts
+    unique(doubts)
 }

@@ -3,7 +3,10 @@
 //! A simulation costs time in proportion to the whole cluster, so one for each resource would be quadratic.
 
 use super::Fault;
-use crate::ties::{Graph, outermost, read_ties};
+use crate::{
+    forecast::members,
+    ties::{Graph, outermost, read_ties},
+};
 use core_cib_model::values::INFINITY;
 use core_status::{PlacementStrategy, RscFlags, RscId, Status};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -35,7 +38,7 @@ fn must_move(status: &Status, rsc: RscId) -> bool {
 
 impl Families {
     pub(super) fn find(status: &Status) -> Families {
-        let members = status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node)).count();
+        let members = members(status).count();
         let is_promotable = |rsc: RscId| status[rsc].is(RscFlags::PROMOTABLE);
         let ties = [false, true].map(|is_order| read_ties(status, is_order));
         let mut counts: BTreeMap<RscId, usize> = BTreeMap::new();
@@ -124,11 +127,8 @@ impl Families {
         let mut counts: BTreeMap<Option<RscId>, usize> = BTreeMap::new();
         for fault in faults {
             let name = fault.subject();
-            if !is_large
-                || !is_failure(&fault)
-                || self.is_base(name)
-                || status.resources.find(name).is_none_or(reaches_others)
-            {
+            let can_share = is_large && is_failure(&fault) && !self.is_base(name);
+            if !can_share || status.resources.find(name).is_none_or(reaches_others) {
                 single.push(vec![fault]);
                 continue;
             }

@@ -9,10 +9,13 @@ use super::{
 use crate::{
     Call, Certainty, Finding, Services, Severity,
     forecast::{Forecast, delegates, service_of, services_on},
+    group_by,
 };
 use core_cib_model::values::INFINITY;
 use core_scheduler::{Events, enumerate};
 use core_status::{NodeIndex, Operation, Role, RscFlags, RscId, Status, Task, operation_key, without_instance};
+use schemars::JsonSchema;
+use serde::Serialize;
 use std::{
     collections::{BTreeSet, HashSet},
     fmt,
@@ -86,7 +89,7 @@ impl fmt::Display for Fault {
 }
 
 /// Services that stay down for the same reason.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Down {
     /// The services. They have no instance afterwards, or have lost their last promoted one. None if only a fencing or a member is missing.
     pub resources: Vec<String>,
@@ -104,17 +107,20 @@ impl Down {
 }
 
 /// What the cluster does after a fault.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Outlook {
     /// The fault.
+    #[serde(skip)]
     pub fault: Fault,
     /// Whether the remaining nodes have quorum.
+    #[serde(rename = "quorate")]
     pub has_quorum: bool,
     /// The nodes that are fenced.
     pub fenced: Vec<String>,
     /// The nodes that must be fenced, but never are.
     pub unfenced: Vec<String>,
     /// What does not come back.
+    #[serde(skip)]
     pub down: Vec<Down>,
     /// The services that stop and start again on the same node.
     pub restarted: Vec<String>,
@@ -123,6 +129,7 @@ pub struct Outlook {
     /// What the recovery relies on, but is not tested, as clauses.
     pub assumptions: Vec<String>,
     /// Whether only the broken device makes it worse than the plain loss.
+    #[serde(skip)]
     is_due_to_device: bool,
 }
 
@@ -168,26 +175,19 @@ impl Outlook {
             Fault::LossWithoutDevice { .. } => Severity::Ok,
             Fault::Failure { .. } => Severity::Warning,
         };
-        let describe = |down: &Down| {
-            let names = enumerate(&down.resources);
-            let text = match down.resources.len() {
-                0 => format!("If {fault}, {}", down.reason),
-                1 => format!("If {fault}, {names} stays down: {}", down.reason),
-                _ => format!("If {fault}, {names} stay down: {}", down.reason),
+        let describe = |same: Vec<&Down>| {
+            let Down { reason, advice, .. } = same[0];
+            let resources: Vec<String> = same.iter().flat_map(|down| &down.resources).cloned().collect();
+            let text = match &resources[..] {
+                [] => format!("If {fault}, {reason}"),
+                [name] => format!("If {fault}, {name} stays down: {reason}"),
+                names => format!("If {fault}, {} stay down: {reason}", enumerate(names)),
             };
-            let finding = Finding::new(severity, fault.kind(), fault.subject(), text).advise(&down.advice);
-            Finding { resources: down.resources.clone(), ..finding }
+            Finding { resources, ..Finding::new(severity, fault.kind(), fault.subject(), text).advise(advice) }
         };
 
         // One remedy means one cause, although the scheduler may give each service another reason.
-        let mut causes: Vec<Down> = Vec::new();
-        for down in &self.down {
-            match causes.iter_mut().find(|known| known.advice == down.advice) {
-                Some(known) => known.resources.extend_from_slice(&down.resources),
-                None => causes.push(down.clone()),
-            }
-        }
-        causes.iter().map(describe).collect()
+        group_by(&self.down, |down| &down.advice).into_iter().map(describe).collect()
     }
 }
 
@@ -229,7 +229,7 @@ fn warn_of_abandoned(services: &Services) -> Option<Down> {
 
     let reason = format!("no member is left to monitor or stop {names} on {nodes}");
     (!services.is_empty())
-        .then(|| Down::because(reason, format!("Look at {nodes} before you start anything elsewhere by hand")))
+        .then(|| Down::because(reason, format!("Check {nodes} before you start anything elsewhere manually")))
 }
 
 impl Bench {
@@ -241,17 +241,19 @@ impl Bench {
             nodes.filter(|node| node.online && !node.is_unclean()).map(|node| &node.name).collect();
         let mut faults: Vec<Fault> = nodes.iter().map(|node| Fault::Loss { node: (*node).clone() }).collect();
         let delegates = delegates(status);
-        for node in nodes.into_iter().filter(|_| status.options.fencing_enabled) {
-            let devices = self.coverage.means(node, &delegates).into_iter().map(|means| means.device);
-            faults.extend(devices.map(|device| Fault::LossWithoutDevice { node: node.clone(), device }));
+        if status.options.fencing_enabled {
+            for node in nodes {
+                let devices = self.coverage.means(node, &delegates).into_iter().map(|means| means.device);
+                faults.extend(devices.map(|device| Fault::LossWithoutDevice { node: node.clone(), device }));
+            }
         }
         let mut primitives = status.resources.all_primitives();
         primitives.sort_by_key(|rsc| status[*rsc].role != Role::Promoted);
         let mut seen = HashSet::new();
         for rsc in primitives.into_iter().filter(|rsc| monitor_of(status, *rsc, status[*rsc].role).is_some()) {
-            if let Some(node) = status[rsc].running_on.first().filter(|_| status[rsc].is(RscFlags::MANAGED))
-                && service_of(status, rsc)
-                    .is_some_and(|service| self.services.contains_key(service) && seen.insert(service))
+            if status[rsc].is(RscFlags::MANAGED)
+                && let Some(node) = status[rsc].running_on.first()
+                && service_of(status, rsc).is_some_and(|name| self.services.contains_key(name) && seen.insert(name))
             {
                 faults.push(Fault::Failure { resource: status[rsc].id.clone(), node: status[*node].name.clone() });
             }
@@ -426,30 +428,21 @@ impl Bench {
         let runs_on = |name: &String, node: &String| {
             forecast.services.get(name).is_some_and(|all| all.iter().any(|own| own.node == *node))
         };
-        let mut restarted: Vec<String> =
-            stopped.filter(|call| runs_on(&call.resource, &call.node)).map(|call| call.resource.clone()).collect();
-        restarted.sort();
-        restarted.dedup();
+        let restarted: BTreeSet<&String> =
+            stopped.filter(|call| runs_on(&call.resource, &call.node)).map(|call| &call.resource).collect();
+        let unclean = status.nodes.ids().filter(is_unfenced).map(|node| status[node].name.clone());
+
         let mut working = forecast.services.clone();
         working.extend(abandoned_services(&fault, forecast));
-        let afterwards = |name: &String| working.get(name).cloned().unwrap_or_default();
         let names = self.services.keys().chain(working.keys());
+        let changed = names.filter(|name| self.services.get(*name) != working.get(*name));
         Outlook {
             has_quorum: status.options.has_quorum,
-            unfenced: status
-                .nodes
-                .ids()
-                .filter(is_unfenced)
-                .map(|node| status[node].name.clone())
-                .filter(|name| was_clean(name) && !forecast.fenced.contains(name))
-                .collect(),
-            changed: names
-                .filter(|name| self.services.get(*name) != working.get(*name))
-                .map(|name| (name.clone(), afterwards(name)))
-                .collect(),
+            unfenced: unclean.filter(|name| was_clean(name) && !forecast.fenced.contains(name)).collect(),
+            changed: changed.map(|name| (name.clone(), working.get(name).cloned().unwrap_or_default())).collect(),
             fenced: forecast.fenced.clone(),
             down: Vec::new(),
-            restarted,
+            restarted: restarted.into_iter().cloned().collect(),
             assumptions: Vec::new(),
             is_due_to_device: fault.broken_device().is_some(),
             fault,

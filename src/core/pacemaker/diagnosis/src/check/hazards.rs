@@ -73,8 +73,7 @@ fn of_cluster(bench: &Bench) -> Vec<Finding> {
             add(Warning, "have-watchdog", text, "Enable sbd on all nodes, or remove the option");
         }
         if options.no_quorum_policy == NoQuorumPolicy::Ignore {
-            let text =
-                "With no-quorum-policy=ignore, a node that is cut off counts as fenced by its watchdog, but runs on";
+            let text = "With no-quorum-policy=ignore, a node that is cut off counts as fenced by its watchdog, but keeps running";
             add(Critical, "stonith-watchdog-timeout", text, "Remove no-quorum-policy");
         }
     }
@@ -102,7 +101,7 @@ fn of_clone(status: &Status, rsc: RscId) -> Option<Finding> {
     let problem = match agent_name(status, rsc) {
         "Filesystem" if is_exclusive_mount(status, rsc) => (
             Critical,
-            "is cloned, but is no cluster file system: mounting it on two nodes destroys it",
+            "is cloned, but is not a cluster file system: mounting it on two nodes destroys it",
             "Take it out of the clone, or use GFS2 or OCFS2",
         ),
         "LVM-activate" if get("activation_mode") != "shared" => (
@@ -196,19 +195,19 @@ fn of_device(bench: &Bench, rsc: RscId) -> Option<Finding> {
     } else if is_idle && !has_levels {
         (
             Critical,
-            "replaces fencing by an action that turns nothing off",
+            "replaces fencing with an action that powers nothing off",
             "Remove its action, pcmk_reboot_action or pcmk_off_action",
         )
     } else if agent == "fence_kdump" && devices(status).values().all(|other| agent_name(status, *other) == agent) {
         (
             Warning,
             "only recognizes a kernel crash, and no other device is configured",
-            "Add a power switch or sbd as a second level",
+            "Add a power fence device or sbd as a second fencing level",
         )
     } else if TEST_AGENTS.contains(&agent) {
         (
             Warning,
-            "has an agent for tests, which cannot turn off a node that hangs",
+            "uses a test agent, which cannot turn off a node that hangs",
             "Use a power switch, a management board or sbd",
         )
     } else if get("method") == "cycle" && agent != "fence_sbd" {
@@ -240,12 +239,8 @@ fn of_duplicates(status: &Status, primitives: &[RscId]) -> Vec<Finding> {
         let [one, other] = [first, rsc].map(|rsc| colocations.reach(outermost(status, rsc)));
         if name == "ip" || one.is_disjoint(&other) {
             let text = format!("has the same {name} as {}", status.resources.definition(first).id);
-            findings.push(about(
-                status,
-                rsc,
-                "duplicate",
-                (severity, &text, "Correct the parameter, or remove one of them"),
-            ));
+            let advice = "Correct the parameter, or remove one of them";
+            findings.push(about(status, rsc, "duplicate", (severity, &text, advice)));
         }
     }
     findings

@@ -1,12 +1,18 @@
 //! Finds well-known mistakes in the configuration.
 
 use super::{Bench, Surroundings, disks, fault::monitor_of, hazards, links, plugs, spelling, timeouts};
-use crate::{Finding, Severity, Unanswered, advice, forecast::service_of, readiness::subjects::configured, shell_word};
+use crate::{
+    Finding, Severity, Unanswered, advice,
+    forecast::{members, service_of},
+    readiness::subjects::{configured, is_promotable},
+    shell_word,
+};
+use core_agents::AgentDescription;
 use core_cib_model::options::{FENCING_ENABLED, Setting};
 use core_fencer::Means;
 use core_scheduler::{Plan, enumerate};
 use core_status::{NoQuorumPolicy, Role, RscFlags, RscId, Status};
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 /// The parameters that agents handle without listing them.
 const COMMON_PARAMETERS: [&str; 4] = ["OCF_CHECK_LEVEL", "trace_ra", "trace_dir", "trace_file"];
@@ -14,8 +20,7 @@ const COMMON_PARAMETERS: [&str; 4] = ["OCF_CHECK_LEVEL", "trace_ra", "trace_dir"
 /// Returns the mistakes, and remarks about what could not be checked. `plan` is that of the cluster at rest.
 pub(super) fn find(bench: &Bench, surroundings: &Surroundings, plan: &Plan) -> Vec<Finding> {
     let status = &bench.status;
-    let members = status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node));
-    let members: Vec<&str> = members.map(|node| status[node].name.as_str()).collect();
+    let members: Vec<&str> = members(status).map(|node| node.name.as_str()).collect();
     let mut findings = of_fencing(bench, &members);
     findings.extend(surroundings.unanswered.iter().map(Unanswered::finding));
     findings.extend(of_fence_race(bench, &members));
@@ -96,10 +101,8 @@ fn of_fence_race(bench: &Bench, members: &[&str]) -> Option<Finding> {
     let is_race = delay(&first).is_some() && delay(&first) == delay(&second) && !is_random && !has_priorities;
     (options.fencing_enabled && can_both_go_on && is_race).then(|| {
         let text = format!("After a network split, {one} and {other} fence each other at the same moment");
-        let advice = format!(
-            "Set pcmk_delay_base={} or pcmk_delay_max on the device, or add a quorum device",
-            shell_word(&format!("{one}:10s"))
-        );
+        let delay = shell_word(&format!("{one}:10s")).into_owned();
+        let advice = format!("Set pcmk_delay_base={delay} or pcmk_delay_max on the device, or add a quorum device");
         Finding::new(Severity::Warning, "fence-race", "", text).advise(advice)
     })
 }
@@ -107,11 +110,11 @@ fn of_fence_race(bench: &Bench, members: &[&str]) -> Option<Finding> {
 /// Finds invalid values of options, and that the quorum is ignored among several `members`.
 fn of_options(status: &Status, members: usize) -> impl Iterator<Item = Finding> {
     let is_ignored = status.options.no_quorum_policy == NoQuorumPolicy::Ignore && members > 1;
-    let text = "With no-quorum-policy=ignore, a node that is cut off goes on, and can fence the others";
+    let text = "With no-quorum-policy=ignore, a node that is cut off keeps running, and can fence the others";
     let ignored = Finding::new(Severity::Warning, "no-quorum-policy", "", text)
         .advise("Remove the option. For two nodes, set two_node in corosync.conf, or add a quorum device");
     let invalid = status.options.invalid().map(|Setting { name, text: value, .. }| {
-        let text = format!("The option {name} has the invalid value '{value}', so its default counts");
+        let text = format!("The option {name} has the invalid value '{value}', so its default applies");
         Finding::new(Severity::Warning, "invalid-option", name, text)
             .advise(advice::for_invalid_option(status, name, value))
     });
@@ -126,10 +129,15 @@ fn of_agent(status: &Status, rsc: RscId, surroundings: &Surroundings) -> Option<
     let name = if is_device { format!("stonith:{}", key.1) } else { format!("ocf:{}:{}", key.0, key.1) };
     let Some(agent) = surroundings.agents.get(&key)? else {
         let text = format!("The agent {name} of {id} is not installed on this host");
-        return Some(
-            Finding::new(Severity::Warning, "unknown-agent", id, text).advise("Correct its name, or install it"),
-        );
+        let advice = "Correct its name, or install it";
+        return Some(Finding::new(Severity::Warning, "unknown-agent", id, text).advise(advice));
     };
+    if *agent == AgentDescription::default() {
+        let text =
+            format!("The agent {name} has returned no metadata, so the settings of {id} were not checked against it");
+        return Some(Finding::new(Severity::Ok, "no-metadata", id, text));
+    }
+
     let is_known = |name: &str| {
         COMMON_PARAMETERS.contains(&name)
             || (is_device && is_fencer_parameter(name))
@@ -164,14 +172,11 @@ fn of_leftovers(status: &Status) -> impl Iterator<Item = Finding> {
 
 fn of_monitor(status: &Status, rsc: RscId) -> Option<Finding> {
     let name = &status.resources.definition(rsc).id;
-    let is_promotable = status[status.resources.top_level(rsc)].is(RscFlags::PROMOTABLE);
     let (text, advice) = if monitor_of(status, rsc, Role::Started).is_none() {
         (format!("{name} has no monitor: nothing notices when it fails"), "Add a monitor operation with an interval")
-    } else if is_promotable && monitor_of(status, rsc, Role::Promoted).is_none() {
-        (
-            format!("The promoted instance of {name} has no monitor"),
-            "Add a monitor with role=Promoted and another interval",
-        )
+    } else if is_promotable(status, rsc) && monitor_of(status, rsc, Role::Promoted).is_none() {
+        let advice = "Add a monitor with role=Promoted and a different interval";
+        (format!("The promoted instance of {name} has no monitor"), advice)
     } else {
         return None;
     };
@@ -181,18 +186,11 @@ fn of_monitor(status: &Status, rsc: RscId) -> Option<Finding> {
 /// Names the services that do not run even without a fault, because no simulation says anything about them.
 fn of_stopped(bench: &Bench, plan: &Plan) -> Option<Finding> {
     let status = plan.status();
-    let wanted = status
-        .resources
-        .all_primitives()
-        .into_iter()
-        .filter(|rsc| !status[*rsc].is(RscFlags::ORPHAN) && !status.resources.is_disabled(*rsc));
-    let mut resources: Vec<String> = wanted
-        .filter_map(|rsc| service_of(status, rsc))
-        .filter(|name| !bench.services.contains_key(*name))
-        .map(str::to_owned)
-        .collect();
-    resources.sort();
-    resources.dedup();
+    let mut wanted = status.resources.all_primitives();
+    wanted.retain(|rsc| !status[*rsc].is(RscFlags::ORPHAN) && !status.resources.is_disabled(*rsc));
+    let names: BTreeSet<&str> = wanted.into_iter().filter_map(|rsc| service_of(status, rsc)).collect();
+    let resources: Vec<String> =
+        names.into_iter().filter(|name| !bench.services.contains_key(*name)).map(str::to_owned).collect();
     let text = format!("Even without a fault, the cluster does not run {}", enumerate(&resources));
     let finding = Finding::new(Severity::Warning, "down", "", text).advise("For the reasons, run: cluster-status");
     (!resources.is_empty()).then_some(Finding { resources, ..finding })

@@ -22,7 +22,7 @@ pub(crate) use timeouts::timeout_of;
 
 use crate::{
     Certainty, Finding, NodeReport, Readiness, Services, Severity, Verdict, abridge,
-    forecast::{Forecast, delegates, input_like, services},
+    forecast::{Forecast, delegates, input_like, members, services},
     readiness::subjects::{agent_name, configured, instance_on, is_promotable},
     trigger::set_attribute,
 };
@@ -103,8 +103,7 @@ pub struct Risks {
 impl Risks {
     /// Takes the simulated losses of an earlier check in place of those that are missing.
     pub fn complete(&mut self, earlier: Risks) {
-        let is_missing =
-            |old: &Finding| old.kind == "node-loss" && self.findings.iter().all(|own| own.id() != old.id());
+        let is_missing = |old: &Finding| old.kind == "node-loss" && self.findings.iter().all(|own| own.id != old.id);
         let missing: Vec<Finding> = earlier.findings.into_iter().filter(is_missing).collect();
         self.findings.extend(missing);
         self.is_complete = earlier.is_complete;
@@ -157,7 +156,8 @@ pub fn find_known_defects(model: &Input, cib: Document, reports: BTreeMap<String
 
     let failed = evidence::failed_starts(&bench, &calls);
     let starts = failed.first().map(|(resource, _)| evidence::blame(&bench, resource, &failed));
-    starts.into_iter().chain(evidence::unfit_promotions(&bench, &calls)).map(|down| down.reason).collect()
+    let defects = starts.into_iter().chain(evidence::unfit_promotions(&bench, &calls)).map(|down| down.reason);
+    defects.chain(evidence::former_defects(&bench, &calls)).collect()
 }
 
 impl Bench {
@@ -194,47 +194,37 @@ pub(crate) fn started(input: Input) -> Status {
     if NodeState::all_in(&status.input.cib).next().is_some() {
         return status;
     }
-    let members = status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node));
-    let events = Events {
-        quorum: Some("1".to_owned()),
-        up: members.map(|node| status[node].name.clone()).collect(),
-        ..Events::default()
-    };
-    with_promotion_scores(after(&status, &events))
-}
+    let up = members(&status).map(|node| node.name.clone()).collect();
+    let status = after(&status, &Events { quorum: Some("1".to_owned()), up, ..Events::default() });
 
-/// Gives promotable clones the scores that their agents would set, unless the configuration has some.
-fn with_promotion_scores(status: Status) -> Status {
-    let promotable = configured(&status).into_iter().filter(|rsc| is_promotable(&status, *rsc));
-    let mut names: Vec<String> =
-        promotable.map(|rsc| format!("master-{}", status.resources.definition(rsc).id)).collect();
-    names.retain(|name| status.nodes.ids().all(|node| status[node].attribute(name).is_none()));
-    with_scores(status, &names)
+    // Agents would set the promotion scores, unless the configuration has some.
+    with_scores(status, |status, rsc, name| {
+        is_promotable(status, rsc) && status.nodes.ids().all(|node| status[node].attribute(name).is_none())
+    })
 }
 
 /// Gives the replicas of a lost primary of the agent `mariadb` a score. That agent only sets one when it has no primary.
 fn with_elections(status: Status) -> Status {
-    let has_primary = |rsc: RscId| {
+    with_scores(status, |status, rsc, _| {
         let nodes = status.nodes.ids().filter(|node| status[*node].online && !status[*node].is_unclean());
-        let mut instances = nodes.filter_map(|node| instance_on(&status, rsc, node));
-        instances.any(|own| status[own].role == Role::Promoted && !status[own].is(RscFlags::FAILED))
-    };
-    let mut electing = configured(&status);
-    electing.retain(|rsc| agent_name(&status, *rsc) == "mariadb" && !has_primary(*rsc));
-    let names: Vec<String> =
-        electing.iter().map(|rsc| format!("master-{}", status.resources.definition(*rsc).id)).collect();
-    with_scores(status, &names)
+        let mut instances = nodes.filter_map(|node| instance_on(status, rsc, node));
+        agent_name(status, rsc) == "mariadb"
+            && !instances.any(|own| status[own].role == Role::Promoted && !status[own].is(RscFlags::FAILED))
+    })
 }
 
-/// Sets the promotion scores with some names on all nodes.
-fn with_scores(status: Status, names: &[String]) -> Status {
+/// Gives primitives a promotion score on all nodes. `is_meant` also gets the name of the score's attribute.
+fn with_scores(status: Status, is_meant: impl Fn(&Status, RscId, &str) -> bool) -> Status {
+    let named =
+        configured(&status).into_iter().map(|rsc| (rsc, format!("master-{}", status.resources.definition(rsc).id)));
+    let names: Vec<String> = named.filter(|(rsc, name)| is_meant(&status, *rsc, name)).map(|(_, name)| name).collect();
     if names.is_empty() {
         return status;
     }
 
     let mut cib = status.input.cib.clone();
     for node in status.nodes.ids() {
-        for name in names {
+        for name in &names {
             set_attribute(&mut cib, &status[node].name, name, Some(ASSUMED_PROMOTION_SCORE));
         }
     }
@@ -244,20 +234,18 @@ fn with_scores(status: Status, names: &[String]) -> Status {
 /// Returns the state after events that only name the cluster's nodes.
 fn after(status: &Status, events: &Events) -> Status {
     let input = &status.input;
-    match inject(status, input.cib.clone(), events, input.now.timestamp()) {
-        Ok((mut cib, _)) => {
-            // as the CIB manager does: without it, the scheduler would ignore today's fail counts
-            if cib.attribute(cib.root(), "crm_feature_set").is_none() {
-                cib.set_attribute(cib.root(), "crm_feature_set", &input.release.feature_set().to_string());
-            }
-            // as the controller does: `no-quorum-policy=suicide` only holds for a partition that has had quorum
-            if status.options.has_quorum {
-                cib.set_attribute(cib.root(), "no-quorum-panic", "1");
-            }
-            Status::read(input_like(input, cib))
-        }
-        Err(_) => status.clone(),
+    let Ok((mut cib, _)) = inject(status, input.cib.clone(), events, input.now.timestamp()) else {
+        return status.clone();
+    };
+    // as the CIB manager does: without it, the scheduler would ignore today's fail counts
+    if cib.attribute(cib.root(), "crm_feature_set").is_none() {
+        cib.set_attribute(cib.root(), "crm_feature_set", &input.release.feature_set().to_string());
     }
+    // as the controller does: `no-quorum-policy=suicide` only holds for a partition that has had quorum
+    if status.options.has_quorum {
+        cib.set_attribute(cib.root(), "no-quorum-panic", "1");
+    }
+    Status::read(input_like(input, cib))
 }
 
 /// For the failure of a device, returns what follows the same loss while it works: the first outlook for its node.
@@ -394,11 +382,8 @@ impl Check {
         };
 
         let mut gaps = readiness.gaps();
-        let others: BTreeSet<&str> = problems
-            .iter()
-            .filter(|own| own.severity == Severity::Warning && own.kind != "down" && !is_risk(own))
-            .map(|own| own.kind)
-            .collect();
+        let warnings = problems.iter().filter(|own| own.severity == Severity::Warning && own.kind != "down");
+        let others: BTreeSet<&str> = warnings.filter(|own| !is_risk(own)).map(|own| own.kind).collect();
         if !others.is_empty() {
             gaps.push(format!("check also warns of {}", abridge(others)));
         }

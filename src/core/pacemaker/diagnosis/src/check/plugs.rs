@@ -37,14 +37,18 @@ fn machine_in(input: Vec<(String, String)>, is_board: bool) -> Option<BTreeMap<S
 /// Returns a finding for each device that shares a machine between nodes, alone or with a copy of itself.
 pub(super) fn find(bench: &Bench, members: &[&str], surroundings: &Surroundings) -> Vec<Finding> {
     let status = &bench.status;
+    if !status.options.fencing_enabled {
+        return Vec::new();
+    }
+
     let names = status.nodes.ids().filter(|node| !status.is_guest(*node)).map(|node| status[node].name.as_str());
     let served: Vec<_> = names.map(|name| (name, bench.coverage.means(name, members))).collect();
     let mut machines: BTreeMap<_, BTreeSet<(&str, &str)>> = BTreeMap::new();
-    for (id, rsc) in devices(status).into_iter().filter(|_| status.options.fencing_enabled) {
+    for (id, rsc) in devices(status) {
         let Some(query) = bench.coverage.definition(id) else { continue };
         let agent = agent_name(status, rsc);
         // The library of fence-agents offers this parameter for all devices that have no plugs.
-        let description = surroundings.agents.get(&(String::new(), agent.to_owned())).and_then(Option::as_ref);
+        let description = surroundings.description_of(status.resources.definition(rsc));
         let is_board = BOARD_AGENTS.contains(&agent) || description.is_some_and(|own| own.has_parameter("port_as_ip"));
 
         for &(target, _) in served.iter().filter(|(_, means)| means.iter().any(|own| own.device == id)) {
@@ -59,9 +63,8 @@ pub(super) fn find(bench: &Bench, members: &[&str], surroundings: &Surroundings)
     let mut findings = BTreeMap::new();
     for users in machines.into_values() {
         let (ids, targets): (BTreeSet<&str>, BTreeSet<&str>) = users.into_iter().unzip();
-        let Some(&first) = ids.first().filter(|_| targets.len() > 1) else { continue };
-        let verb = if ids.len() == 1 { "switches" } else { "switch" };
-        let text = format!("{} {verb} the same machine for several nodes", enumerate(&Vec::from_iter(ids)));
+        let (Some(&first), 2..) = (ids.first(), targets.len()) else { continue };
+        let text = format!("{} would power off the same machine for several nodes", enumerate(&Vec::from_iter(ids)));
         let advice = "Give each node its own port in pcmk_host_map and set no plug or port, or its own device with its own address";
         findings.insert(first, Finding::new(Severity::Critical, "unsafe-device", first, text).advise(advice));
     }

@@ -1,7 +1,7 @@
 //! What a check needs to know beside the CIB.
 
 use super::Accepted;
-use crate::{NetworkFault, NodeReport, Unanswered};
+use crate::{NetworkFault, NodeReport, Unanswered, forecast::members};
 use core_agents::{AgentDescription, FENCE_PREFIX};
 use core_fencer::Coverage;
 use core_messages::fencer::HistoryEntry;
@@ -32,11 +32,10 @@ pub struct Votes {
 impl Votes {
     /// Returns the usual votes for the nodes of a CIB: one for each, and `two_node` if there are two.
     pub(super) fn assume(status: &Status) -> Votes {
-        let nodes = || status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node)).map(|node| &status[node]);
         let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
-        let members: BTreeMap<String, u32> =
-            nodes().filter(|node| node.online).map(|node| (node.id.clone(), 1)).collect();
-        let expected = count(nodes().count());
+        let expected = count(members(status).count());
+        let members: BTreeMap<_, _> =
+            members(status).filter(|node| node.online).map(|node| (node.id.clone(), 1)).collect();
         let needed = if expected == 2 { 1 } else { expected / 2 + 1 };
         Votes { total: count(members.len()), members, expected, needed, ..Votes::default() }
     }
@@ -116,11 +115,8 @@ impl Surroundings {
     /// Returns the provider and the name of a resource's agent, if it is an OCF agent or a fence agent.
     #[must_use]
     pub fn agent_of(definition: &Definition) -> Option<(String, String)> {
-        Surroundings::agent_key(
-            definition.class.as_deref()?,
-            definition.provider.as_deref(),
-            definition.agent.as_deref()?,
-        )
+        let Definition { class, provider, agent, .. } = definition;
+        Surroundings::agent_key(class.as_deref()?, provider.as_deref(), agent.as_deref()?)
     }
 
     /// Does the same as [`Surroundings::agent_of`] for the parts of a name. A fence agent has an empty provider.
@@ -146,6 +142,11 @@ impl Surroundings {
             nodes.map(|node| [cib.id(node), cib.attribute(node, "uname")]).collect()
         }
         nodes(one) == nodes(other)
+    }
+
+    /// Returns the metadata of a resource's agent, if that is installed and was asked.
+    pub(crate) fn description_of(&self, definition: &Definition) -> Option<&AgentDescription> {
+        self.agents.get(&Surroundings::agent_of(definition)?)?.as_ref()
     }
 
     /// Returns what the fencers of a cluster would know about their devices.

@@ -60,9 +60,8 @@ pub(super) fn of_fencing(bench: &Bench, members: &[&str], surroundings: &Surroun
     }
     if let Some(msgwait) = disks.iter().map(|(_, [_, msgwait])| *msgwait).max() {
         for means in means.iter().filter(|means| is_sbd_agent(&means.agent)) {
-            let name = means
-                .timeout
-                .map_or_else(|| "stonith-timeout".to_owned(), |_| format!("The timeout of {}", means.device));
+            let name =
+                if means.timeout.is_some() { &format!("The timeout of {}", means.device) } else { "stonith-timeout" };
             let actual = means.timeout.unwrap_or(fencing);
             let severity = if actual <= msgwait {
                 Severity::Critical
@@ -72,24 +71,14 @@ pub(super) fn of_fencing(bench: &Bench, members: &[&str], surroundings: &Surroun
                 // vendors' guides ask for no more than this
                 Severity::Ok
             };
-            add(
-                severity,
-                &name,
-                actual,
-                with_margin(msgwait),
-                "sbd's msgwait with a margin for corosync: fencing can time out",
-            );
+            let reason = "sbd's msgwait with a margin for Corosync: fencing can time out";
+            add(severity, name, actual, with_margin(msgwait), reason);
         }
     }
     let self_fencing = options.all.get(WATCHDOG_TIMEOUT).resolve(surroundings.sbd_timeout());
     if let Some(self_fencing) = self_fencing {
-        add(
-            Severity::Warning,
-            "stonith-timeout",
-            fencing,
-            with_margin(self_fencing),
-            "stonith-watchdog-timeout with a margin for corosync: fencing can time out",
-        );
+        let reason = "stonith-watchdog-timeout with a margin for Corosync: fencing can time out";
+        add(Severity::Warning, "stonith-timeout", fencing, with_margin(self_fencing), reason);
     }
     let of_disk = disks.first().map(|(_, [watchdog, _])| *watchdog);
     let watchdog = of_disk.or_else(|| surroundings.sbd_timeout().and_then(parse_timeout));
@@ -145,7 +134,7 @@ pub(super) fn of_operations(status: &Status, rsc: RscId, surroundings: &Surround
     if !definition.is_of_class("ocf") {
         return None;
     }
-    let agent = surroundings.agents.get(&Surroundings::agent_of(definition)?)?.as_ref()?;
+    let agent = surroundings.description_of(definition)?;
     let monitors = definition.operations.iter().filter(|operation| operation.is_enabled && operation.name == "monitor");
     let mut operations: Vec<(Task, u32)> = vec![(Task::Start, 0), (Task::Stop, 0)];
     operations.extend(monitors.map(|operation| (Task::Monitor, operation.interval)));
@@ -162,7 +151,7 @@ pub(super) fn of_operations(status: &Status, rsc: RscId, surroundings: &Surround
         }
     }
     short.dedup();
-    let text = format!("Timeouts of {} are below its agent's advice: {}", definition.id, enumerate(&short));
+    let text = format!("Timeouts of {} are shorter than its agent recommends: {}", definition.id, enumerate(&short));
     let advice = "Raise them: an operation that times out has failed, and a failed stop gets the node fenced";
     (!short.is_empty()).then(|| Finding::new(Severity::Warning, "short-timeout", &definition.id, text).advise(advice))
 }

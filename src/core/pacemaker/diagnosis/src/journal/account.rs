@@ -4,6 +4,7 @@ use super::{
     Absence, Entry, Fact, Interruption, Journal, Level, Link, Millis, Observation, Origin, Presence, Sign,
     incident::{CALM, Incident, within},
 };
+use crate::word;
 use core_scheduler::{Happening, Story, Tense, enumerate};
 use core_status::{Input, RscId, Status};
 use std::{collections::BTreeMap, ops::Range};
@@ -76,23 +77,23 @@ impl Journal {
     }
 
     /// Returns the account of a resource's last interruption up to a time. Of those in one incident, that is the last outage, from
-    /// its first fall on.
+    /// its first role loss on.
     #[must_use]
     pub fn account<'a>(&'a self, id: &str, until: Millis, present: Option<&'a Present>) -> Option<Account<'a>> {
         let is_own = |own: &&Interruption<'_>| {
-            let name = &own.fall.place.resource;
+            let name = &own.loss.place.resource;
             own.at <= until && present.map_or(name == id, |present| present.names.contains(name))
         };
         let last_in = |incident: &Incident<'_>| incident.interruptions.iter().rfind(is_own).map(|own| own.at);
         let incident = self.incidents(0).into_iter().max_by_key(last_in)?;
         let others = incident.interruptions;
         let own: Vec<&Interruption<'_>> = others.iter().filter(is_own).collect();
-        let last = **own.iter().rfind(|own| own.fall.is_outage()).or(own.last())?;
+        let last = **own.iter().rfind(|own| own.loss.is_outage()).or(own.last())?;
         // the outages that overlap the last one are parts of it
-        let is_part = |own: &&&Interruption<'_>| own.fall.is_outage() && own.downtime(Millis::MAX).end >= last.at;
+        let is_part = |own: &&&Interruption<'_>| own.loss.is_outage() && own.downtime(Millis::MAX).end >= last.at;
         let interruption = own.iter().filter(is_part).min_by_key(|own| own.end.is_some()).map_or(last, |own| **own);
 
-        let cause = &interruption.fall.cause;
+        let cause = &interruption.loss.cause;
         let is_behind = |own: &Absence<'_>| Some(&own.node) == cause.node.as_ref() && own.covers(interruption.at);
         let has_lost_node = matches!(cause.origin, Origin::Loss | Origin::Fencing);
         let absence = if has_lost_node { self.absences().into_iter().rfind(is_behind) } else { None };
@@ -137,25 +138,22 @@ pub(super) fn times(count: usize) -> String {
 impl<'a> Account<'a> {
     /// Returns each link of the cause, with what has become of its resource if that was interrupted.
     pub fn links(&self) -> impl Iterator<Item = (&'a Link, Option<Happening>)> {
-        self.interruption.fall.cause.chain.iter().enumerate().map(|(index, link)| {
+        self.interruption.loss.cause.chain.iter().enumerate().map(|(index, link)| {
             if let Some(chapter) = self.planned.and_then(|story| story.chapters().get(index)) {
                 return (link, Some(chapter.happening.clone()));
             }
             let all = [&self.interruption].into_iter().chain(&self.others);
-            (link, all.into_iter().find(|own| own.fall.place.resource == link.resource).map(Interruption::happening))
+            (link, all.into_iter().find(|own| own.loss.place.resource == link.resource).map(Interruption::happening))
         })
     }
 
     /// Returns the node whose fencing the resource waits for.
     #[must_use]
     pub fn awaited_fencing(&self) -> Option<&'a str> {
-        let fall = self.interruption.fall;
-        let present = self.present.filter(|_| self.interruption.end.is_none())?;
-        [Some(&fall.place.node), fall.cause.node.as_ref()]
-            .into_iter()
-            .flatten()
-            .find(|node| present.is_unclean(node))
-            .map(String::as_str)
+        let loss = self.interruption.loss;
+        let (Some(present), None) = (self.present, self.interruption.end) else { return None };
+        let mut nodes = [&loss.place.node].into_iter().chain(&loss.cause.node);
+        nodes.find(|node| present.is_unclean(node)).map(String::as_str)
     }
 
     /// Returns the entries from `before` the interruption's begin to its end.
@@ -166,13 +164,13 @@ impl<'a> Account<'a> {
 
     /// Returns the results of the fencing of the instance's node and of the cause's, until these were back.
     fn fencings(&self) -> impl Iterator<Item = &'a Entry> {
-        let fall = self.interruption.fall;
-        let is_meant = move |node: &String| *node == fall.place.node || Some(node) == fall.cause.node.as_ref();
+        let loss = self.interruption.loss;
+        let is_meant = move |node: &String| *node == loss.place.node || Some(node) == loss.cause.node.as_ref();
         let at = self.interruption.at;
         let is_back = move |entry: &&Entry| {
             entry.at > at && matches!(&entry.fact, Fact::Node { node, state: Presence::Online, .. } if is_meant(node))
         };
-        let entries = self.entries(if fall.is_presumed { fall.unnoticed.unwrap_or(CALM) } else { 0 }).iter();
+        let entries = self.entries(if loss.is_presumed { loss.unnoticed.unwrap_or(CALM) } else { 0 }).iter();
         entries
             .take_while(move |entry| !is_back(entry))
             .filter(move |entry| matches!(&entry.fact, Fact::Fencing { node, .. } if is_meant(node)))
@@ -196,9 +194,9 @@ impl<'a> Account<'a> {
 
     /// Tells what has happened, from the first cause to the resource.
     fn tell_cause(&self, clock: &dyn Fn(Millis) -> String) -> String {
-        let Interruption { at, fall, end, is_migration, .. } = self.interruption;
-        let (name, node, begin) = (&fall.place.resource, &fall.place.node, clock(at));
-        let is_demotion = fall.from == Level::Promoted;
+        let Interruption { at, loss, end, is_migration, .. } = self.interruption;
+        let (name, node, begin) = (&loss.place.resource, &loss.place.node, clock(at));
+        let is_demotion = loss.from == Level::Promoted;
         let event = match end {
             _ if self.planned.is_some() && self.awaited_fencing().is_some() => {
                 format!("{name} is not recovered from {node} yet")
@@ -207,10 +205,12 @@ impl<'a> Account<'a> {
             Some(end) if is_migration => {
                 format!("{name} migrated from {node} to {} at {begin}", end.node.unwrap_or_default())
             }
-            _ if fall.cause.origin == Origin::Unseen && fall.is_presumed => {
+            _ if loss.cause.origin == Origin::Unseen && loss.is_presumed => {
                 format!("{name} had left {node} by {begin}")
             }
-            _ if !fall.is_outage() => format!("{name} lost its instance on {node} at {begin}, while others went on"),
+            _ if !loss.is_outage() => {
+                format!("{name} lost its instance on {node} at {begin}, while the others kept running")
+            }
             None if is_demotion => format!("{name} has had no promoted instance since {begin}"),
             None => format!("{name} has been down since {begin}"),
             Some(end) => {
@@ -221,20 +221,18 @@ impl<'a> Account<'a> {
                 match (end.is_found, unnoticed) {
                     (true, None) => format!("{name} {state} for an unknown time, as noticed at {begin}"),
                     (true, _) => format!("{name} {state} for at most {most}, as noticed at {begin}"),
-                    (false, None) => {
-                        format!("{name} {state} for at least {least}, as noticed at {begin}")
-                    }
+                    (false, None) => format!("{name} {state} for at least {least}, as noticed at {begin}"),
                     (false, Some(..NOTICEABLE)) => format!("{name} {state} for {least} from {begin}"),
                     (false, _) => format!("{name} {state} for {least} to {most}, as noticed at {begin}"),
                 }
             }
         };
-        let Some((first, followers)) = fall.cause.chain.split_first() else { return event };
+        let Some((first, followers)) = loss.cause.chain.split_first() else { return event };
         let failures =
             self.fencings().filter(|entry| matches!(entry.fact, Fact::Fencing { failure: Some(_), .. })).count();
         let fencing = match self.awaited_fencing() {
             Some(node)
-                if failures > 0 && fall.cause.origin == Origin::Loss && fall.cause.node.as_deref() == Some(node) =>
+                if failures > 0 && loss.cause.origin == Origin::Loss && loss.cause.node.as_deref() == Some(node) =>
             {
                 format!(", and its fencing has failed {}", times(failures))
             }
@@ -243,13 +241,13 @@ impl<'a> Account<'a> {
         let subject = if followers.is_empty() { String::new() } else { format!(". It began with {}", first.resource) };
         let mut text = format!("{event}{subject}: {}{fencing}.", first.reason);
         for Link { resource, reason } in followers {
-            text += &format!(" {resource} followed: {reason}.");
+            text += &format!(" This affected {resource}, because {reason}.");
         }
-        if let Some(trigger) = &fall.cause.trigger {
+        if let Some(trigger) = &loss.cause.trigger {
             text += &format!(" {}", trigger.tell(clock));
         }
         if let Some(absence) =
-            self.absence.as_ref().filter(|own| fall.cause.origin == Origin::Loss && !own.evidence.is_empty())
+            self.absence.as_ref().filter(|own| loss.cause.origin == Origin::Loss && !own.evidence.is_empty())
         {
             text += &format!(" {}", absence.tell_cause());
         }
@@ -257,9 +255,9 @@ impl<'a> Account<'a> {
     }
 
     fn tell_uncertainty(&self) -> Option<String> {
-        let fall = self.interruption.fall;
-        match fall.unnoticed {
-            _ if fall.cause.origin == Origin::Unseen || self.planned.is_some() => None,
+        let loss = self.interruption.loss;
+        match loss.unnoticed {
+            _ if loss.cause.origin == Origin::Unseen || self.planned.is_some() => None,
             Some(..NOTICEABLE) => None,
             Some(_) if self.interruption.end.is_some() => None,
             Some(limit) => Some(format!("The fault may have gone unnoticed for up to {}.", format_upper_bound(limit))),
@@ -269,7 +267,7 @@ impl<'a> Account<'a> {
 
     /// Tells which nodes had left when the resource was stopped for lack of quorum.
     fn tell_missing_votes(&self) -> Option<String> {
-        if self.interruption.fall.cause.origin != Origin::Quorum {
+        if self.interruption.loss.cause.origin != Origin::Quorum {
             return None;
         }
         let before = within(self.journal.entries(), &(0..self.interruption.at), |entry| entry.at);
@@ -281,14 +279,17 @@ impl<'a> Account<'a> {
         }
 
         states.retain(|_, state| matches!(state, Presence::Lost | Presence::Stopped));
-        let gone: Vec<String> = states.iter().map(|(node, state)| format!("{node} ({})", state.name())).collect();
-        (!gone.is_empty()).then(|| format!("This partition lacked {}.", enumerate(&gone)))
+        let gone: Vec<String> = states.iter().map(|(node, state)| format!("{node} ({})", word(state))).collect();
+        (!gone.is_empty()).then(|| format!("This partition was missing {}.", enumerate(&gone)))
     }
 
     /// Tells the last change of the configuration before a planned interruption, if it is recent and no trigger is known.
     fn tell_change(&self, clock: &dyn Fn(Millis) -> String) -> Option<String> {
-        let cause = &self.interruption.fall.cause;
-        let begin = self.others.first().filter(|_| cause.is_planned() && cause.trigger.is_none())?.at;
+        let cause = &self.interruption.loss.cause;
+        if !cause.is_planned() || cause.trigger.is_some() {
+            return None;
+        }
+        let begin = self.others.first()?.at;
         let before = within(self.journal.entries(), &(begin - CALM..self.interruption.at), |entry| entry.at);
         before.iter().rev().find_map(|entry| match &entry.fact {
             Fact::Configuration(ids) if !ids.is_empty() => {
@@ -300,11 +301,9 @@ impl<'a> Account<'a> {
 
     /// Tells the failed actions of the resources in the chain, and the fencing.
     fn tell_course(&self, clock: &dyn Fn(Millis) -> String) -> Vec<String> {
-        let chain = &self.interruption.fall.cause.chain;
-        let later = self
-            .entries(0)
-            .iter()
-            .filter(|entry| entry.at > self.interruption.at && self.interruption.fall.is_outage());
+        let chain = &self.interruption.loss.cause.chain;
+        let is_outage = self.interruption.loss.is_outage();
+        let later = self.entries(0).iter().filter(|entry| entry.at > self.interruption.at && is_outage);
         let failures = later.filter_map(|entry| match &entry.fact {
             Fact::End { place, task, failure: Some(reason), .. }
                 if chain.iter().any(|link| link.resource == place.resource) =>
@@ -316,9 +315,12 @@ impl<'a> Account<'a> {
         let mut told: Vec<(Millis, String)> = failures.take(FAILURES_MAX).collect();
         let fenced = self.fencings().enumerate().find_map(|(failures, entry)| match &entry.fact {
             Fact::Fencing { node, failure: None, client, .. } => {
-                let client = client.as_ref().map_or_default(|client| format!(", as {client} had asked"));
-                let after =
-                    if failures > 0 { format!(", after that had failed {}", times(failures)) } else { String::new() };
+                let client = client.as_ref().map_or_default(|client| format!(" at the request of {client}"));
+                let after = if failures > 0 {
+                    format!(", after fencing had failed {}", times(failures))
+                } else {
+                    String::new()
+                };
                 Some((entry.at, format!("{node} was fenced at {}{client}{after}.", clock(entry.at))))
             }
             _ => None,
@@ -329,44 +331,39 @@ impl<'a> Account<'a> {
     }
 
     fn tell_end(&self, clock: &dyn Fn(Millis) -> String) -> Option<String> {
-        let Interruption { fall, end, is_migration, .. } = self.interruption;
+        let Interruption { loss, end, is_migration, .. } = self.interruption;
         let end = end.filter(|end| !is_migration && (self.planned.is_none() || end.at > self.interruption.at))?;
-        let (name, time) = (&fall.place.resource, clock(end.at));
+        let (name, time) = (&loss.place.resource, clock(end.at));
         let Some(node) = end.node else { return Some(format!("{name} was removed from the configuration by {time}.")) };
-        let verb = match (fall.from, end.is_found) {
+        let verb = match (loss.from, end.is_found) {
             (Level::Promoted, false) => "was promoted",
             (Level::Promoted, true) => "was found promoted",
             (_, false) => "started",
             (_, true) => "was found running",
         };
-        let reason = end
-            .reason
-            .filter(|reason| fall.cause.chain.iter().all(|link| link.reason != *reason))
-            .map_or_default(|reason| format!(", because {reason}"));
+        let reason = end.reason.filter(|reason| loss.cause.chain.iter().all(|link| link.reason != *reason));
+        let reason = reason.map_or_default(|reason| format!(", because {reason}"));
         Some(format!("{name} {verb} on {node} at {time}{reason}."))
     }
 
     /// Tells the resource's first outage in the same incident or just before, if that had ended before this one began.
     fn tell_earlier(&self, clock: &dyn Fn(Millis) -> String) -> Option<String> {
-        let Interruption { at, fall, .. } = self.interruption;
+        let Interruption { at, loss, .. } = self.interruption;
         let is_earlier = |own: &&Interruption<'_>| {
-            own.fall.place.resource == fall.place.resource
-                && own.fall.is_outage()
+            own.loss.place.resource == loss.place.resource
+                && own.loss.is_outage()
                 && own.end.is_some_and(|end| end.at < at)
         };
         let mut recent = self.journal.interruptions();
         recent.retain(|own| own.end.is_some_and(|end| at - end.at < CALM));
         let first = self.others.iter().chain(&recent).find(is_earlier)?;
-        Some(format!(
-            "It had already been down shortly before, from {} ({}).",
-            clock(first.at),
-            first.fall.cause.summary()
-        ))
+        let (since, cause) = (clock(first.at), first.loss.cause.summary());
+        Some(format!("It had already been down shortly before, from {since} ({cause})."))
     }
 
     /// Tells what a resource that is still down waits for, and what the cluster intends.
     fn tell_awaited(&self, clock: &dyn Fn(Millis) -> String) -> String {
-        let Interruption { fall, end, .. } = self.interruption;
+        let Interruption { loss, end, .. } = self.interruption;
         let mut told = Vec::new();
         if let Some(node) = self.awaited_fencing() {
             let last = self.fencings().last().and_then(|entry| match &entry.fact {
@@ -376,8 +373,8 @@ impl<'a> Account<'a> {
             let reason = last.map_or_default(|reason| format!(" The last attempt failed with '{reason}'."));
             told.push(format!("It waits for the fencing of {node}.{reason}"));
         }
-        if end.is_none() && fall.is_outage() {
-            let is_own = |resource: &String| fall.cause.chain.iter().any(|link| link.resource == *resource);
+        if end.is_none() && loss.is_outage() {
+            let is_own = |resource: &String| loss.cause.chain.iter().any(|link| link.resource == *resource);
             let mut entries = self.entries(0).iter().rev();
             let last = entries.find(|entry| match &entry.fact {
                 Fact::Begin { place, .. } | Fact::End { place, .. } => is_own(&place.resource),
@@ -386,10 +383,8 @@ impl<'a> Account<'a> {
             if let Some(Entry { at, fact: Fact::Begin { place, task } }) = last {
                 told.push(format!("It waits for the {task} of {place}, which began at {}.", clock(*at)));
             }
-            told.extend(
-                self.present
-                    .map(|present| format!("The cluster's plan: {}", present.plan().tell(Tense::Present, None))),
-            );
+            let plan = self.present.map(|present| present.plan().tell(Tense::Present, None));
+            told.extend(plan.map(|plan| format!("The cluster's plan: {plan}")));
         }
         told.join(" ")
     }
@@ -411,12 +406,11 @@ impl<'a> Account<'a> {
             _ => None,
         });
         let lost = changes.find(|(time, has_quorum)| !has_quorum || *time <= at).filter(|(_, has_quorum)| !has_quorum);
-        told.extend(lost.map(|(time, _)| {
-            format!(
-                "This node's partition had no quorum from {}: the resource may have run in another one.",
-                clock(time)
-            )
-        }));
+        if let Some(since) = lost.map(|(time, _)| clock(time)) {
+            told.push(format!(
+                "This node's partition had no quorum from {since}: the resource may have run in another one."
+            ));
+        }
         told.join(" ")
     }
 }

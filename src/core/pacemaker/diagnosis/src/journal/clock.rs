@@ -23,7 +23,7 @@ fn shift(Entry { at, fact }: &mut Entry, distance: Millis) {
     let inner = match fact {
         Fact::Gap(since) => since.as_mut(),
         Fact::Observation(Observation { node: None, at, .. }) => Some(at),
-        Fact::Fall(fall) => fall.cause.trigger.as_mut().map(|trigger| &mut trigger.at),
+        Fact::RoleLoss(loss) => loss.cause.trigger.as_mut().map(|trigger| &mut trigger.at),
         _ => None,
     };
     for time in inner.into_iter().chain([at]) {

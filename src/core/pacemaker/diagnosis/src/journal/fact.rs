@@ -1,7 +1,7 @@
 //! What a journal holds. The names of these types' fields and variants are its stored format.
 
 use super::{Execution, Observation, format_duration};
-use crate::{Trigger, TriggerKind};
+use crate::{Trigger, TriggerKind, fields::task_name, word};
 use core_scheduler::enumerate;
 use core_status::Task;
 use serde::{Deserialize, Serialize};
@@ -16,20 +16,6 @@ const TEXT_MAX: usize = 400;
 /// Returns a text, cut to [`TEXT_MAX`] characters.
 pub(crate) fn shorten(text: &str) -> String {
     text.chars().take(TEXT_MAX).collect()
-}
-
-/// Stores a task as its name.
-mod task_name {
-    use core_status::Task;
-    use serde::{Deserialize, Deserializer, Serializer};
-
-    pub(super) fn serialize<S: Serializer>(task: &Task, to: S) -> Result<S::Ok, S::Error> {
-        to.serialize_str(task.name())
-    }
-
-    pub(super) fn deserialize<'a, D: Deserializer<'a>>(from: D) -> Result<Task, D::Error> {
-        Ok(Task::of(&String::deserialize(from)?))
-    }
 }
 
 /// A fact, and when the node learned of it.
@@ -120,9 +106,9 @@ pub struct Place {
     pub node: String,
 }
 
-/// The end of an instance's service, or of its promotion.
+/// The loss of an instance's role: the end of its service, or of its promotion.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Fall {
+pub struct RoleLoss {
     /// The instance.
     pub place: Place,
     /// Its level before.
@@ -192,10 +178,12 @@ pub enum Fact {
         /// The reason if it has failed.
         failure: Option<String>,
     },
-    /// See [`Fall`].
-    Fall(Fall),
+    /// See [`RoleLoss`].
+    #[serde(rename = "fall")]
+    RoleLoss(RoleLoss),
     /// An instance has reached a level.
-    Rise {
+    #[serde(rename = "rise")]
+    RoleGain {
         /// The instance.
         place: Place,
         /// The level.
@@ -205,25 +193,12 @@ pub enum Fact {
         /// Why a failed resource has left its former node.
         reason: Option<String>,
     },
-    /// A presumed fall has not happened: the instance was only out of sight.
+    /// A presumed role loss has not happened: the instance was only out of sight.
     Survival(Place),
     /// A resource is no longer configured.
     Removal(String),
     /// See [`Observation`].
     Observation(Observation),
-}
-
-impl Presence {
-    /// Returns the state as a word.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        match self {
-            Presence::Joining => "joining",
-            Presence::Online => "online",
-            Presence::Stopped => "stopped",
-            Presence::Lost => "lost",
-        }
-    }
 }
 
 impl Cause {
@@ -266,7 +241,7 @@ impl Cause {
     }
 }
 
-impl Fall {
+impl RoleLoss {
     /// Returns whether the instance's own failure is the cause.
     pub(super) fn is_own_failure(&self) -> bool {
         self.cause.origin == Origin::Failure && self.cause.chain.len() == 1
@@ -285,7 +260,7 @@ impl fmt::Display for Fact {
             |before: &str, text: &Option<String>| text.as_ref().map_or_default(|text| format!("{before}{text}"));
         match self {
             Fact::Gap(_) => write!(to, "this node began to follow the cluster"),
-            Fact::Node { node, state, .. } => write!(to, "{node} is {}", state.name()),
+            Fact::Node { node, state, .. } => write!(to, "{node} is {}", word(state)),
             Fact::Dc(Some(node)) => write!(to, "{node} became the DC"),
             Fact::Dc(None) => write!(to, "the cluster has no DC"),
             Fact::Quorum(true) => write!(to, "the cluster has quorum"),
@@ -308,10 +283,10 @@ impl fmt::Display for Fact {
                 write!(to, "{resource} {verb} on {node} ({})", format_duration(*took))
             }
             Fact::End { place, task, failure, .. } => write!(to, "{task} of {place} failed{}", clause(": ", failure)),
-            Fact::Fall(Fall { place, to: Level::Down, .. }) => write!(to, "{place} is down"),
-            Fact::Fall(Fall { place, .. }) => write!(to, "{place} is no longer promoted"),
-            Fact::Rise { place, to: Level::Promoted, .. } => write!(to, "{place} is promoted"),
-            Fact::Rise { place, .. } => write!(to, "{place} is up"),
+            Fact::RoleLoss(RoleLoss { place, to: Level::Down, .. }) => write!(to, "{place} is down"),
+            Fact::RoleLoss(RoleLoss { place, .. }) => write!(to, "{place} is no longer promoted"),
+            Fact::RoleGain { place, to: Level::Promoted, .. } => write!(to, "{place} is promoted"),
+            Fact::RoleGain { place, .. } => write!(to, "{place} is up"),
             Fact::Survival(place) => write!(to, "{place} had kept running"),
             Fact::Observation(observation) => write!(to, "{observation}"),
             Fact::Removal(resource) => write!(to, "{resource} is no longer configured"),

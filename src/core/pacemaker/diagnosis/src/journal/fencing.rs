@@ -5,7 +5,7 @@
 use super::{Sign, shorten};
 use core_agents::ExecStatus;
 use core_fencer::Coverage;
-use core_messages::fencer::FenceResult;
+use core_messages::fencer::{FenceResult, HistoryEntry, State};
 use core_scheduler::Plan;
 use core_secrets::Quoter;
 use core_status::{Input, Status};
@@ -61,6 +61,18 @@ pub(super) fn manual_client(name: Option<&str>) -> Option<String> {
 pub(super) fn name_requester(client: Option<&str>, origin: Option<&str>) -> String {
     let place = origin.map_or_default(|node| format!(" on {node}"));
     format!("{}{place}", client.unwrap_or("the cluster's controller"))
+}
+
+/// Returns the pending requests in the fencer's history. They tell a node that is switched off on request from a lost one.
+pub(super) fn pending_requests(history: &[HistoryEntry]) -> Vec<Sign> {
+    let pending =
+        history.iter().filter(|own| matches!(own.state, State::Query | State::Running) && !own.is_unfencing());
+    let describe = |entry: &HistoryEntry| {
+        let client = manual_client(entry.client_name.as_deref());
+        let requester = name_requester(client.as_deref(), entry.origin.as_deref());
+        Sign::FenceRequest { target: entry.target.clone().into(), requester, is_manual: client.is_some() }
+    };
+    pending.map(describe).collect()
 }
 
 /// Returns the devices with which a delegate can fence a target, according to the configuration.

@@ -13,7 +13,8 @@ pub(super) const CALM: Millis = 10_000;
 const TOGETHER: Millis = 500;
 
 /// What time was spent on.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Phase {
     /// The resource was down.
     Down,
@@ -33,23 +34,11 @@ impl Phase {
     /// All phases.
     pub const ALL: [Phase; 6] =
         [Phase::Detection, Phase::Fencing, Phase::Stop, Phase::Start, Phase::Failure, Phase::Down];
-
-    /// Returns the phase as a word.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        match self {
-            Phase::Down => "down",
-            Phase::Detection => "detection",
-            Phase::Fencing => "fencing",
-            Phase::Stop => "stop",
-            Phase::Start => "start",
-            Phase::Failure => "failure",
-        }
-    }
 }
 
 /// The row of a timeline.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, schemars::JsonSchema)]
+#[serde(rename_all = "snake_case")]
 pub enum Lane<'a> {
     /// That of a node.
     Node(&'a str),
@@ -109,19 +98,20 @@ impl<'a> Incident<'a> {
     /// Returns whether a resource is still down because of it.
     #[must_use]
     pub fn is_open(&self) -> bool {
-        self.interruptions.iter().any(|own| own.fall.is_outage() && own.end.is_none())
+        self.interruptions.iter().any(|own| own.loss.is_outage() && own.end.is_none())
     }
 
     /// Returns its timeline: the lanes, and the spans in each, in the order of events. An outage that outlasts the incident is cut off.
     #[must_use]
     pub fn timeline(&self) -> Vec<(Lane<'a>, Vec<Span<'a>>)> {
         let mut spans = self.spans.clone();
-        for own in self.interruptions.iter().filter(|own| own.fall.is_outage()) {
-            let lane = Lane::Resource(&own.fall.place.resource);
+        for own in self.interruptions.iter().filter(|own| own.loss.is_outage()) {
+            let lane = Lane::Resource(&own.loss.place.resource);
             let time = own.at..own.downtime(self.time.end).end.min(self.time.end);
             spans.push(Span { lane, phase: Phase::Down, time, text: "down".to_owned() });
-            let unnoticed = own.fall.unnoticed.filter(|_| own.fall.is_own_failure());
-            spans.extend(detection(lane, own.at, unnoticed));
+            if own.loss.is_own_failure() {
+                spans.extend(detection(lane, own.at, own.loss.unnoticed));
+            }
         }
         spans.sort_by_key(|span| (span.time.start, span.time.end, span.phase));
 
@@ -181,12 +171,8 @@ impl<'a> Pending<'a> {
                 spans.push(Span { lane, phase: Phase::Fencing, time: since..*at, text: "fencing".to_owned() });
                 if let Some(reason) = failure {
                     self.fencings.insert(node, *at);
-                    spans.push(Span {
-                        lane,
-                        phase: Phase::Failure,
-                        time: *at..*at,
-                        text: format!("fencing fails: {reason}"),
-                    });
+                    let text = format!("fencing fails: {reason}");
+                    spans.push(Span { lane, phase: Phase::Failure, time: *at..*at, text });
                 }
             }
             Fact::Begin { place, task } => drop(self.actions.insert(place, (*at, task))),
@@ -206,8 +192,8 @@ impl<'a> Pending<'a> {
 /// Returns the first cause of an incident, or `None` if nothing went wrong in it and nothing was interrupted.
 fn first_cause(entries: &[&Entry], interruptions: &[Interruption<'_>], absences: &[Absence<'_>]) -> Option<String> {
     let describe_loss = |node: &str, at| {
-        let absence = absences.iter().rfind(|own| own.node == node && own.covers(at));
-        let cause = absence.and_then(Absence::describe_cause).map(|cause| format!(": {cause}"));
+        let cause =
+            Absence::find(absences, node, at).and_then(Absence::describe_cause).map(|cause| format!(": {cause}"));
         format!("{node} was lost{}", cause.unwrap_or_default())
     };
     let mishap = entries.iter().find_map(|Entry { at, fact }| match fact {
@@ -223,7 +209,7 @@ fn first_cause(entries: &[&Entry], interruptions: &[Interruption<'_>], absences:
     });
 
     let Some(first) = interruptions.first() else { return mishap.map(|(_, text)| text) };
-    let cause = &first.fall.cause;
+    let cause = &first.loss.cause;
     Some(match (mishap, &cause.node) {
         (Some((at, text)), _) if at < first.at => text,
         // A harmless beginning must not hide what went wrong afterwards.
@@ -296,7 +282,7 @@ impl<'a> Tracer<'a> {
 
     /// Returns the incident of a node's loss or fencing.
     fn trace_absence(&mut self, node: &'a str, at: Millis) -> usize {
-        let absence = self.absences.iter().rfind(|own| own.node == node && own.covers(at));
+        let absence = Absence::find(&self.absences, node, at);
         let root = Root::Absence(node, absence.map_or(at, |own| own.at));
         let condemned_at = absence.and_then(Absence::condemned_at);
 
@@ -338,8 +324,9 @@ impl<'a> Tracer<'a> {
                 self.trace_failure(first, own.or_else(|| self.find_active(Root::FailureOn(node?), at)), at)
             }
             (origin, _) => {
-                let root = Root::Other(origin, node.filter(|_| origin == Origin::Shutdown));
-                let loss = self.find_active(Root::Loss, self.quorum_lost_at).filter(|_| origin == Origin::Quorum);
+                let root = Root::Other(origin, if origin == Origin::Shutdown { node } else { None });
+                let loss =
+                    if origin == Origin::Quorum { self.find_active(Root::Loss, self.quorum_lost_at) } else { None };
                 self.tie(root, loss.or_else(|| self.find_active(root, at)), at)
             }
         }
@@ -352,10 +339,10 @@ impl<'a> Tracer<'a> {
             Fact::Node { node, state: Presence::Lost, .. } | Fact::Fencing { node, .. } => {
                 return Some(self.trace_absence(node, at));
             }
-            Fact::Fall(fall) => {
-                let resource = &fall.place.resource;
-                let outage = self.find_outage(resource, at).filter(|_| fall.is_outage());
-                (resource, outage.unwrap_or_else(|| self.trace_cause(&fall.cause, at)))
+            Fact::RoleLoss(loss) => {
+                let resource = &loss.place.resource;
+                let outage = if loss.is_outage() { self.find_outage(resource, at) } else { None };
+                (resource, outage.unwrap_or_else(|| self.trace_cause(&loss.cause, at)))
             }
             Fact::End { place, task, failure: Some(_), .. } => {
                 let recovery = if *task == Task::Monitor { None } else { self.find_recovery(&place.resource, since) };
@@ -388,8 +375,8 @@ impl<'a> Tracer<'a> {
 
     fn add_interruption(&mut self, index: usize, own: Interruption<'a>) {
         self.all[index].interruptions.push(own);
-        if own.fall.is_outage() && !own.is_planned() && own.fall.cause.origin != Origin::Unseen {
-            self.resources.insert(&own.fall.place.resource, (index, own.downtime(Millis::MAX).end));
+        if own.loss.is_outage() && !own.is_planned() && own.loss.cause.origin != Origin::Unseen {
+            self.resources.insert(&own.loss.place.resource, (index, own.downtime(Millis::MAX).end));
         }
     }
 }
@@ -397,7 +384,7 @@ impl<'a> Tracer<'a> {
 /// Returns the resource whose action or return a fact is.
 fn resource_of(fact: &Fact) -> Option<&str> {
     match fact {
-        Fact::Begin { place, .. } | Fact::End { place, .. } | Fact::Rise { place, .. } | Fact::Survival(place) => {
+        Fact::Begin { place, .. } | Fact::End { place, .. } | Fact::RoleGain { place, .. } | Fact::Survival(place) => {
             Some(&place.resource)
         }
         Fact::Removal(resource) => Some(resource),
@@ -410,7 +397,7 @@ impl Journal {
     #[must_use]
     pub fn incidents(&self, now: Millis) -> Vec<Incident<'_>> {
         let mut tracer = Tracer { absences: self.absences(), ..Tracer::default() };
-        let mut interruptions = self.interruptions().into_iter().peekable();
+        let mut interruptions = self.interruptions_during(&tracer.absences).into_iter().peekable();
         let mut pending = Pending::default();
         let mut general: Vec<&Entry> = Vec::new();
 
@@ -426,7 +413,8 @@ impl Journal {
             incident.time.end = entry.at;
             incident.entries.push(entry);
             incident.spans.extend(spans);
-            let is_own = |own: &Interruption<'_>| matches!(&entry.fact, Fact::Fall(fall) if ptr::eq(fall, own.fall));
+            let is_own =
+                |own: &Interruption<'_>| matches!(&entry.fact, Fact::RoleLoss(loss) if ptr::eq(loss, own.loss));
             if let Some(own) = interruptions.next_if(is_own) {
                 tracer.add_interruption(index, own);
             }

@@ -1,6 +1,6 @@
 //! Knows which instances of each resource work, and turns their changes into facts.
 
-use super::{Cause, Fact, Fall, Level, Millis, Observation, Place, Sign};
+use super::{Cause, Fact, Level, Millis, Observation, Place, RoleLoss, Sign};
 use core_status::Task;
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Instance {
     pub(super) level: Level,
-    /// Its level before a presumed fall, until the truth is known.
+    /// Its level before a presumed role loss, until the truth is known.
     pub(super) presumed_from: Option<Level>,
     /// Whether an action runs, or the last operation has failed. The scheduler then calls it active, although it may not work.
     pub(super) is_unsettled: bool,
@@ -23,9 +23,9 @@ pub(super) struct Instance {
 struct Resource {
     /// Its instances by node.
     instances: BTreeMap<String, Instance>,
-    /// The fall since which no instance has had the level that it had before.
-    outage: Option<Fall>,
-    /// Whether a double run was recorded since its last fall.
+    /// The role loss since which no instance has had the level that it had before.
+    outage: Option<RoleLoss>,
+    /// Whether a double run was recorded since its last role loss.
     is_doubled: bool,
 }
 
@@ -68,27 +68,27 @@ impl Instances {
         others.find(|(_, instance)| instance.is_fenced && instance.level >= level).map(|(node, _)| node.clone())
     }
 
-    /// Returns the fall that a resource has not recovered from.
-    pub(super) fn outage(&self, resource: &str) -> Option<&Fall> {
+    /// Returns the role loss that a resource has not recovered from.
+    pub(super) fn outage(&self, resource: &str) -> Option<&RoleLoss> {
         self.0.get(resource)?.outage.as_ref()
     }
 
     /// Returns whether an instance on a remote node is out of sight because the connection's host has gone. That does not stop it.
     pub(super) fn has_only_lost_its_connection(&self, place: &Place) -> bool {
-        let fall = self.outage(&place.resource).filter(|fall| fall.place == *place);
-        let carrier = fall.and_then(|fall| fall.cause.chain.iter().nth_back(1));
+        let loss = self.outage(&place.resource).filter(|loss| loss.place == *place);
+        let carrier = loss.and_then(|loss| loss.cause.chain.iter().nth_back(1));
         self.at(place).presumed_from.is_some() && carrier.is_some_and(|link| link.resource == place.node)
     }
 
-    /// Returns the fall of an instance to a lower level.
-    pub(super) fn fall(&self, place: &Place, to: Level, cause: Cause, unnoticed: Option<Millis>) -> Fall {
+    /// Returns the role loss of an instance to a lower level.
+    pub(super) fn loss(&self, place: &Place, to: Level, cause: Cause, unnoticed: Option<Millis>) -> RoleLoss {
         let all = self.0.get(&place.resource).into_iter().flat_map(|own| &own.instances);
         let left = all.filter(|(node, _)| **node != place.node).map(|(_, other)| other.level).fold(to, Level::max);
-        Fall { place: place.clone(), from: self.at(place).level, to, left, unnoticed, is_presumed: false, cause }
+        RoleLoss { place: place.clone(), from: self.at(place).level, to, left, unnoticed, is_presumed: false, cause }
     }
 
-    /// Records that a presumed fall was real.
-    pub(super) fn confirm_fall(&mut self, place: &Place) {
+    /// Records that a presumed role loss was real.
+    pub(super) fn confirm_loss(&mut self, place: &Place) {
         if self.at(place).presumed_from.is_some() {
             self.at_mut(place).presumed_from = None;
         }
@@ -118,16 +118,18 @@ impl Instances {
             Fact::Observation(Observation { sign: Sign::DoubleRun { resource, .. }, .. }) => {
                 self.0.entry(resource.clone()).or_default().is_doubled = true;
             }
-            Fact::Fall(fall) => {
-                self.0.entry(fall.place.resource.clone()).or_default().is_doubled = false;
-                let instance = self.at_mut(&fall.place);
-                instance.level = fall.to;
-                instance.presumed_from = (fall.is_presumed && !instance.is_fenced).then_some(fall.from);
-                if let Some(resource) = self.0.get_mut(&fall.place.resource).filter(|_| fall.is_outage()) {
-                    resource.outage.get_or_insert_with(|| fall.clone());
+            Fact::RoleLoss(loss) => {
+                let instance = self.at_mut(&loss.place);
+                instance.level = loss.to;
+                instance.presumed_from = (loss.is_presumed && !instance.is_fenced).then_some(loss.from);
+
+                let resource = self.0.entry(loss.place.resource.clone()).or_default();
+                resource.is_doubled = false;
+                if loss.is_outage() {
+                    resource.outage.get_or_insert_with(|| loss.clone());
                 }
             }
-            Fact::Rise { place, to, .. } => self.raise(place, *to),
+            Fact::RoleGain { place, to, .. } => self.raise(place, *to),
             Fact::Survival(place) => self.raise(place, self.at(place).presumed_from.unwrap_or(Level::Started)),
             Fact::Fencing { node, failure: None, .. } => {
                 for instance in self.0.values_mut().filter_map(|own| own.instances.get_mut(node)) {
@@ -143,7 +145,7 @@ impl Instances {
     fn raise(&mut self, place: &Place, level: Level) {
         *self.at_mut(place) = Instance { level, ..Instance::default() };
         if let Some(resource) = self.0.get_mut(&place.resource) {
-            resource.outage.take_if(|fall| fall.from <= level);
+            resource.outage.take_if(|loss| loss.from <= level);
         }
     }
 }

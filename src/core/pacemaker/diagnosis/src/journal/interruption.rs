@@ -1,6 +1,6 @@
-//! Pairs each fall of an instance with the rise that has ended it.
+//! Pairs each role loss of an instance with the role gain that has ended it.
 
-use super::{Absence, Entry, Fact, Fall, Journal, Level, Millis, Place, Presence, Reason, operation::PROBE};
+use super::{Absence, Entry, Fact, Journal, Level, Millis, Place, Presence, Reason, RoleLoss, operation::PROBE};
 use core_scheduler::Happening;
 use core_status::Task;
 use std::{
@@ -17,7 +17,7 @@ pub struct Return<'a> {
     pub node: Option<&'a str>,
     /// Whether it may have worked earlier.
     pub is_found: bool,
-    /// Why it has left its former node, if the cause of the fall does not say that.
+    /// Why it has left its former node, if the cause of the role loss does not say that.
     pub reason: Option<&'a str>,
 }
 
@@ -27,7 +27,7 @@ pub struct Interruption<'a> {
     /// When the node noticed it.
     pub at: Millis,
     /// What has happened, and why.
-    pub fall: &'a Fall,
+    pub loss: &'a RoleLoss,
     /// Its end, if it has one.
     pub end: Option<Return<'a>>,
     /// Whether it is a live migration, which has no duration.
@@ -42,31 +42,31 @@ impl Interruption<'_> {
     /// Returns whether an administrator has asked for it, and nothing has failed during it.
     #[must_use]
     pub fn is_planned(&self) -> bool {
-        self.fall.cause.is_planned() && self.derailed_at.is_none()
+        self.loss.cause.is_planned() && self.derailed_at.is_none()
     }
 
     /// Returns the time in which the resource was down. It is empty if another instance went on.
     #[must_use]
     pub fn downtime(&self, now: Millis) -> Range<Millis> {
-        let end = if self.fall.is_outage() { self.end.map_or(now, |end| end.at) } else { self.at };
+        let end = if self.loss.is_outage() { self.end.map_or(now, |end| end.at) } else { self.at };
         self.at..end.max(self.at)
     }
 
     /// Returns the longest time for which the resource can have been down before that was noticed, if there is a limit.
     #[must_use]
     pub fn unnoticed(&self) -> Option<Millis> {
-        if !self.fall.is_outage() {
+        if !self.loss.is_outage() {
             return Some(0);
         }
         let silence = self.silent_since.map(|since| self.at.saturating_sub(since));
-        self.fall.unnoticed.max(silence).map(|time| time.clamp(0, self.at))
+        self.loss.unnoticed.max(silence).map(|time| time.clamp(0, self.at))
     }
 
     /// Returns what has become of the instance.
     #[must_use]
     pub fn happening(&self) -> Happening {
-        let from = self.fall.place.node.clone();
-        match (self.end.and_then(|end| end.node), self.fall.to) {
+        let from = self.loss.place.node.clone();
+        match (self.end.and_then(|end| end.node), self.loss.to) {
             (Some(to), Level::Down) if to == from => Happening::Restarts(from),
             (Some(to), Level::Down) => Happening::Moves(from, to.to_owned()),
             (None, Level::Down) => Happening::Stops(from),
@@ -82,11 +82,11 @@ pub fn downtime<'a>(
     interruptions: impl IntoIterator<Item = Interruption<'a>>,
     period: &Range<Millis>,
 ) -> BTreeMap<&'a str, Millis> {
-    // the sum, and the time up to which it has counted. An instance that is demoted and stopped falls twice
+    // the sum, and the time up to which it has counted. An instance that is demoted and stopped loses two roles
     let mut sums: BTreeMap<&str, (Millis, Millis)> = BTreeMap::new();
-    for interruption in interruptions.into_iter().filter(|interruption| interruption.fall.is_outage()) {
+    for interruption in interruptions.into_iter().filter(|interruption| interruption.loss.is_outage()) {
         let Range { start, end } = interruption.downtime(period.end);
-        let (sum, counted) = sums.entry(&interruption.fall.place.resource).or_insert((0, period.start));
+        let (sum, counted) = sums.entry(&interruption.loss.place.resource).or_insert((0, period.start));
         *sum += (end.min(period.end) - start.max(*counted)).max(0);
         *counted = end.max(*counted);
     }
@@ -117,44 +117,41 @@ struct Pairing<'a> {
     all: Vec<Option<Interruption<'a>>>,
     /// The positions of those without an end, by resource.
     open: BTreeMap<&'a str, Vec<usize>>,
-    /// The last presumed fall that each instance has survived, with its position.
+    /// The last presumed role loss that each instance has survived, with its position.
     survived: BTreeMap<&'a Place, (usize, Interruption<'a>)>,
 }
 
-/// Returns the absence of the node whose loss has caused a fall.
-fn absence_behind<'a, 'b>(absences: &'a [Absence<'b>], fall: &Fall, at: Millis) -> Option<&'a Absence<'b>> {
-    if !fall.is_presumed {
-        return None;
-    }
-    absences.iter().rfind(|own| own.node == fall.place.node && own.covers(at))
+/// Returns the absence of the node whose loss has caused a role loss.
+fn absence_behind<'a, 'b>(absences: &'a [Absence<'b>], loss: &RoleLoss, at: Millis) -> Option<&'a Absence<'b>> {
+    if loss.is_presumed { Absence::find(absences, &loss.place.node, at) } else { None }
 }
 
 impl<'a> Pairing<'a> {
-    /// Revokes the presumed fall of an instance that has run on. On a frozen host it has served nobody, so that the fall only ends.
+    /// Revokes the presumed role loss of an instance that has kept running. On a frozen host it has served nobody, so the loss only ends.
     fn survive(&mut self, place: &'a Place, end: Return<'a>, absences: &[Absence<'_>]) {
         // another instance may have ended it already
         let mut known = self.all.iter().enumerate().filter_map(|(index, own)| Some((index, (*own)?)));
-        let Some((index, own)) = known.rfind(|(_, own)| own.fall.is_presumed && own.fall.place == *place) else {
+        let Some((index, own)) = known.rfind(|(_, own)| own.loss.is_presumed && own.loss.place == *place) else {
             return;
         };
 
-        if absence_behind(absences, own.fall, own.at).is_none_or(|absence| absence.reason() != Reason::Paused) {
+        if absence_behind(absences, own.loss, own.at).is_none_or(|absence| absence.reason() != Reason::Paused) {
             self.all[index] = None;
         }
         self.survived.insert(place, (index, own));
-        self.raise(place, own.fall.from, end);
+        self.raise(place, own.loss.from, end);
     }
 
     /// Continues a survived interruption if the node has only returned to be fenced for the same loss. Returns whether it has.
-    fn relapse(&mut self, fall: &'a Fall, at: Millis, absences: &[Absence<'_>]) -> bool {
-        let Some((index, first)) = self.survived.remove(&fall.place) else { return false };
-        let is_same_loss = absence_behind(absences, fall, at).is_some_and(|absence| absence.covers(first.at));
-        if !is_same_loss || first.end.is_some() || first.fall.left != fall.left {
+    fn relapse(&mut self, loss: &'a RoleLoss, at: Millis, absences: &[Absence<'_>]) -> bool {
+        let Some((index, first)) = self.survived.remove(&loss.place) else { return false };
+        let is_same_loss = absence_behind(absences, loss, at).is_some_and(|absence| absence.covers(first.at));
+        if !is_same_loss || first.end.is_some() || first.loss.left != loss.left {
             return false;
         }
 
         self.all[index] = Some(first);
-        self.open.entry(&fall.place.resource).or_default().push(index);
+        self.open.entry(&loss.place.resource).or_default().push(index);
         true
     }
 
@@ -170,12 +167,12 @@ impl<'a> Pairing<'a> {
     /// Marks the planned outages that a resource's failed action prolongs: its own, and those with the same first cause.
     fn derail(&mut self, resource: &str, at: Millis) {
         let own = self.open.get(resource).into_iter().flatten().filter_map(|index| self.all[*index]);
-        let Some(failed) = own.rev().find(|own| own.fall.is_outage() && own.fall.cause.is_planned()) else { return };
+        let Some(failed) = own.rev().find(|own| own.loss.is_outage() && own.loss.cause.is_planned()) else { return };
 
-        let cause = &failed.fall.cause;
+        let cause = &failed.loss.cause;
         for index in self.open.values().flatten() {
             let Some(other) = self.all[*index].as_mut().filter(|other| other.is_planned()) else { continue };
-            if other.fall.cause.trigger == cause.trigger && other.fall.cause.summary() == cause.summary() {
+            if other.loss.cause.trigger == cause.trigger && other.loss.cause.summary() == cause.summary() {
                 other.derailed_at = Some(at);
             }
         }
@@ -184,7 +181,7 @@ impl<'a> Pairing<'a> {
     /// Ends the outages of a resource that a level makes up for, and the interruption of that instance.
     fn raise(&mut self, place: &Place, level: Level, end: Return<'a>) {
         self.update(&place.resource, |own| {
-            let has_ended = own.fall.from <= level && (own.fall.is_outage() || own.fall.place == *place);
+            let has_ended = own.loss.from <= level && (own.loss.is_outage() || own.loss.place == *place);
             Some(Interruption { end: has_ended.then_some(end), ..own })
         });
     }
@@ -194,35 +191,38 @@ impl Journal {
     /// Returns all interruptions, the oldest first.
     #[must_use]
     pub fn interruptions(&self) -> Vec<Interruption<'_>> {
+        self.interruptions_during(&self.absences())
+    }
+
+    pub(super) fn interruptions_during(&self, absences: &[Absence<'_>]) -> Vec<Interruption<'_>> {
         let mut pairing = Pairing::default();
-        let absences = self.absences();
         let mut acting: BTreeSet<&Place> = BTreeSet::new();
         for (index, Entry { at, fact }) in self.entries.iter().enumerate() {
             let found = |node| Return { at: *at, node, is_found: true, reason: None };
             match fact {
-                Fact::Fall(fall) => {
-                    if pairing.relapse(fall, *at, &absences) {
+                Fact::RoleLoss(loss) => {
+                    if pairing.relapse(loss, *at, absences) {
                         continue;
                     }
-                    let target = self.migration_target(index, fall);
+                    let target = self.migration_target(index, loss);
                     let end = target.map(|node| Return { is_found: false, ..found(Some(node)) });
                     if end.is_none() {
-                        pairing.open.entry(&fall.place.resource).or_default().push(pairing.all.len());
+                        pairing.open.entry(&loss.place.resource).or_default().push(pairing.all.len());
                     }
                     pairing.all.push(Some(Interruption {
                         at: *at,
-                        fall,
+                        loss,
                         end,
                         is_migration: end.is_some(),
                         derailed_at: None,
-                        silent_since: absence_behind(&absences, fall, *at).and_then(Absence::silent_since),
+                        silent_since: absence_behind(absences, loss, *at).and_then(Absence::silent_since),
                     }));
                 }
-                Fact::Rise { place, to, is_found, reason } => {
+                Fact::RoleGain { place, to, is_found, reason } => {
                     let end = Return { is_found: *is_found, reason: reason.as_deref(), ..found(Some(&place.node)) };
                     pairing.raise(place, *to, end);
                 }
-                Fact::Survival(place) => pairing.survive(place, found(Some(&place.node)), &absences),
+                Fact::Survival(place) => pairing.survive(place, found(Some(&place.node)), absences),
                 Fact::Begin { place, .. } => drop(acting.insert(place)),
                 Fact::End { place, task, failure, .. } => {
                     acting.remove(place);
@@ -231,11 +231,9 @@ impl Journal {
                     }
                 }
                 Fact::Node { node, state: Presence::Lost, .. } => {
-                    acting
-                        .iter()
-                        .filter(|place| place.node == *node)
-                        .for_each(|place| pairing.derail(&place.resource, *at));
-                    acting.retain(|place| place.node != *node);
+                    for place in acting.extract_if(.., |place| place.node == *node) {
+                        pairing.derail(&place.resource, *at);
+                    }
                 }
                 Fact::Gap(_) => acting.clear(),
                 Fact::Removal(resource) => {
@@ -247,14 +245,14 @@ impl Journal {
         pairing.all.into_iter().flatten().collect()
     }
 
-    /// Returns the node to which a resource has migrated, if that is the reason for the fall at a position.
-    fn migration_target(&self, index: usize, fall: &Fall) -> Option<&str> {
+    /// Returns the node to which a resource has migrated, if that is the reason for the role loss at a position.
+    fn migration_target(&self, index: usize, loss: &RoleLoss) -> Option<&str> {
         match &self.entries[..index] {
             [
                 ..,
                 Entry { fact: Fact::End { place, task, .. }, .. },
-                Entry { fact: Fact::Rise { place: target, .. }, .. },
-            ] if *place == fall.place && *task == Task::MigrateTo => Some(&target.node),
+                Entry { fact: Fact::RoleGain { place: target, .. }, .. },
+            ] if *place == loss.place && *task == Task::MigrateTo => Some(&target.node),
             _ => None,
         }
     }

@@ -13,8 +13,8 @@ impl Fact {
     pub fn has_quotation(&self) -> bool {
         match self {
             Fact::End { failure, .. } => failure.is_some(),
-            Fact::Fall(fall) => fall.cause.chain.iter().any(|link| link.reason.contains(OPENING)),
-            Fact::Rise { reason: Some(reason), .. } => reason.contains(OPENING),
+            Fact::RoleLoss(loss) => loss.cause.chain.iter().any(|link| link.reason.contains(OPENING)),
+            Fact::RoleGain { reason: Some(reason), .. } => reason.contains(OPENING),
             Fact::Observation(Observation { sign: Sign::FenceAgent { error, .. }, .. }) => error.is_some(),
             _ => false,
         }
@@ -24,15 +24,15 @@ impl Fact {
     pub(super) fn mask(&mut self, quoter: &Quoter<'_>) {
         match self {
             Fact::End { place, failure: Some(words), .. } => *words = mask_words(&place.resource, words, quoter),
-            Fact::Fall(fall) => {
-                for link in &mut fall.cause.chain {
+            Fact::RoleLoss(loss) => {
+                for link in &mut loss.cause.chain {
                     mask_reason(&link.resource, &mut link.reason, quoter);
                 }
-                if let Some(trigger) = &mut fall.cause.trigger {
+                if let Some(trigger) = &mut loss.cause.trigger {
                     mask_change(&mut trigger.change);
                 }
             }
-            Fact::Rise { place, reason: Some(reason), .. } => mask_reason(&place.resource, reason, quoter),
+            Fact::RoleGain { place, reason: Some(reason), .. } => mask_reason(&place.resource, reason, quoter),
             Fact::Observation(Observation { sign: Sign::FenceAgent { device, error: Some(words), .. }, .. }) => {
                 *words = mask_words(device, words, quoter);
             }

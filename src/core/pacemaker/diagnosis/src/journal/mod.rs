@@ -10,6 +10,8 @@
 mod absence;
 mod account;
 mod clock;
+mod corosync;
+mod detection;
 mod events;
 mod fact;
 mod fencing;
@@ -22,21 +24,18 @@ mod operation;
 mod reading;
 mod reasons;
 mod recorder;
-mod requests;
-mod sentry;
-mod vigil;
 
 pub use absence::{Absence, Attempt, Reason};
 pub use account::{Account, Present, format_duration, format_upper_bound};
+pub use corosync::{CorosyncMonitor, Sample};
 pub use events::{Event, Finder};
-pub use fact::{Cause, Entry, Fact, Fall, Level, Link, Millis, Origin, Place, Presence};
+pub use fact::{Cause, Entry, Fact, Level, Link, Millis, Origin, Place, Presence, RoleLoss};
 pub use fencing::{Execution, describe_fence_failure, read_agent_runs, scheduler_reason};
 pub use incident::{Incident, Lane, Phase, Span};
 pub use interruption::{Interruption, Return, downtime, downtime_of_kind};
 pub use observation::{Observation, Sign};
 pub use operation::Operation;
 pub use recorder::{Moment, Recorder};
-pub use sentry::{Sample, Sentry};
 
 pub(crate) use fact::shorten;
 
@@ -120,7 +119,7 @@ impl Journal {
             match serde_json::from_slice::<Line<Fact>>(line) {
                 Ok(Line { at, fact, is_masked, .. }) => {
                     let mut entry = Entry { at, fact };
-                    if let Some(quoter) = quoter.filter(|_| !is_masked) {
+                    if !is_masked && let Some(quoter) = quoter {
                         entry.fact.mask(quoter);
                     }
                     if std::mem::take(&mut is_behind_damage) && !matches!(entry.fact, Fact::Gap(_)) {
@@ -170,11 +169,11 @@ impl Journal {
         let place = self.entries.partition_point(|own| own.at <= entry.at);
         let end = self.gap_around(entry.at);
         for own in self.entries[place..].iter_mut().filter(|own| Some(own.at) == end) {
-            if let (Fact::Fall(fall), Fact::Fencing { node, failure: None, .. }) = (&mut own.fact, &entry.fact)
-                && fall.cause.origin == Origin::Unseen
-                && fall.place.node == *node
+            if let (Fact::RoleLoss(loss), Fact::Fencing { node, failure: None, .. }) = (&mut own.fact, &entry.fact)
+                && loss.cause.origin == Origin::Unseen
+                && loss.place.node == *node
             {
-                fall.cause = Cause::direct(Origin::Loss, &fall.place, format!("{node} was lost"));
+                loss.cause = Cause::direct(Origin::Loss, &loss.place, format!("{node} was lost"));
             }
         }
         self.entries.insert(place, entry);

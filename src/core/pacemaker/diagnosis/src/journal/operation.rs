@@ -78,7 +78,8 @@ impl Operation {
 
     /// Returns the level that a monitor has found. Returns `None` if it has failed.
     pub(super) fn found_level(&self) -> Option<Level> {
-        match self.code.filter(|_| self.status == ExecStatus::Done)? {
+        match self.code? {
+            _ if self.status != ExecStatus::Done => None,
             ocf::OK | ocf::DEGRADED => Some(Level::Started),
             ocf::PROMOTED | ocf::DEGRADED_PROMOTED => Some(Level::Promoted),
             ocf::NOT_RUNNING => Some(Level::Down),
@@ -106,7 +107,7 @@ impl Operation {
         if self.is_younger(PROMPT_MAX, now) {
             return Some(self.took);
         }
-        self.began.filter(|_| self.is_fresh(now)).map(|began| now - began * 1000)
+        if self.is_fresh(now) { self.began.map(|began| now - began * 1000) } else { None }
     }
 
     fn is_younger(&self, age: Millis, now: Millis) -> bool {

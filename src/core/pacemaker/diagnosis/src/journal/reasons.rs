@@ -3,7 +3,7 @@
 //! The DC's input is not known, but the CIB before the first action of a transition is nearly always the same. If a loss, a fencing or
 //! a user has changed it since the DC planned, an earlier one has the reason.
 
-use super::{Cause, Fall, Link, Millis, Moment, Origin, Place, fact::shorten, fencing::reason_in};
+use super::{Cause, Link, Millis, Moment, Origin, Place, RoleLoss, fact::shorten, fencing::reason_in};
 use crate::{
     Trigger,
     trigger::{History, Search},
@@ -29,6 +29,12 @@ struct Earlier {
     plan: OnceCell<Plan>,
 }
 
+impl Earlier {
+    fn plan(&self, moment: Moment<'_>) -> &Plan {
+        self.plan.get_or_init(|| plan_for(&self.cib, moment))
+    }
+}
+
 /// What the scheduler says about the latest actions.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reasons {
@@ -36,12 +42,11 @@ pub(super) struct Reasons {
     plan: Option<(Option<TransitionKey>, Rc<Plan>)>,
     /// The CIBs that were kept since that plan, and those that were kept before it.
     earlier: [Vec<Rc<Earlier>>; 2],
-    /// What the plans have said about the instances that were last stopped, demoted or migrated.
-    stories: BTreeMap<Place, Story>,
-    /// The recent changes, the search among them for the last plan, and the triggers of the stories.
+    /// What the plans have said about the instances that were last stopped, demoted or migrated, each with its trigger.
+    stories: BTreeMap<Place, (Story, Option<Trigger>)>,
+    /// The recent changes, and the search among them for the last plan.
     history: History,
     search: Option<Search>,
-    triggers: BTreeMap<Place, Option<Trigger>>,
     /// The last failure of each resource that has not been started since.
     failures: BTreeMap<String, Cause>,
 }
@@ -137,24 +142,22 @@ impl Reasons {
 
     /// Finds out why the last plan's transition interrupts an instance. `is_known` says that the instance has worked until now.
     pub(super) fn explain(&mut self, place: &Place, is_known: bool, moment: Moment<'_>) {
-        let story = self.plan.as_ref().and_then(|(_, plan)| story_at(plan, place)).or_else(|| {
-            let earlier = self.earlier[1].iter().filter(|_| is_known);
-            let plans = earlier.map(|own| own.plan.get_or_init(|| plan_for(&own.cib, moment)));
-            plans.filter(|plan| !is_busy_elsewhere(plan.status(), place)).find_map(|plan| story_at(plan, place))
-        });
-        let search = self.search.as_mut().filter(|_| is_known);
-        let trigger = search.zip(story.as_ref()).and_then(|(search, story)| search.trigger_of(story, moment.read));
-        self.triggers.insert(place.clone(), trigger);
-        match story {
-            Some(story) => self.stories.insert(place.clone(), story),
-            None => self.stories.remove(place),
-        };
+        let mut story = self.plan.as_ref().and_then(|(_, plan)| story_at(plan, place));
+        let mut trigger = None;
+        if is_known {
+            let plans = self.earlier[1].iter().map(|own| own.plan(moment));
+            let mut idle = plans.filter(|plan| !is_busy_elsewhere(plan.status(), place));
+            story = story.or_else(|| idle.find_map(|plan| story_at(plan, place)));
+            trigger = story.as_ref().and_then(|story| self.search.as_mut()?.trigger_of(story, moment.read));
+        }
+        self.stories.remove(place);
+        self.stories.extend(story.map(|story| (place.clone(), (story, trigger))));
     }
 
     /// Returns the scheduler's reason to fence a node in the CIBs of the last seconds.
     pub(super) fn recent_reason_to_fence(&self, node: &str, moment: Moment<'_>) -> Option<String> {
         let mut recent = self.earlier.iter().flatten().filter(|own| moment.now - own.at <= SERIES_MAX);
-        recent.find_map(|own| reason_in(own.plan.get_or_init(|| plan_for(&own.cib, moment)), node))
+        recent.find_map(|own| reason_in(own.plan(moment), node))
     }
 
     /// Records the last failure of a resource, or that it has been started since.
@@ -168,41 +171,38 @@ impl Reasons {
     /// Forgets a resource.
     pub(super) fn remove(&mut self, resource: &str) {
         self.stories.retain(|place, _| place.resource != resource);
-        self.triggers.retain(|place, _| place.resource != resource);
         self.failures.remove(resource);
     }
 
     /// Returns the cause of what [`Reasons::explain`] has found.
     ///
     /// A plan only knows the present. If a resource in its story is down already, the cause of that is the first one. `outage_of`
-    /// returns its fall.
-    pub(super) fn cause<'a>(&'a self, place: &Place, outage_of: impl Fn(&str) -> Option<&'a Fall>) -> Cause {
-        let Some(story) = self.stories.get(place) else {
-            return Cause::direct(
-                Origin::Unseen,
-                place,
-                "the DC had planned on a state that this node did not see".to_owned(),
-            );
+    /// returns its role loss.
+    pub(super) fn cause<'a>(&'a self, place: &Place, outage_of: impl Fn(&str) -> Option<&'a RoleLoss>) -> Cause {
+        let Some((story, trigger)) = self.stories.get(place) else {
+            let reason = "the DC had planned on a state that this node did not see";
+            return Cause::direct(Origin::Unseen, place, reason.to_owned());
         };
         let chapters = story.chapters();
         let earlier_cause = |(index, chapter): (usize, &Chapter)| {
-            let outage = outage_of(&chapter.resource).filter(|_| index + 1 < chapters.len()).map(|fall| &fall.cause);
+            let outage = if index + 1 < chapters.len() { outage_of(&chapter.resource) } else { None };
             // after a failed probe or migration, the scheduler presumes that
             let is_about_copies = chapter.motives.iter().all(|motive| motive.ground == Ground::MultiplyActive);
-            Some((index + 1, outage.or(self.failures.get(&chapter.resource).filter(|_| is_about_copies))?.clone()))
+            let failure = if is_about_copies { self.failures.get(&chapter.resource) } else { None };
+            Some((index + 1, outage.map(|loss| &loss.cause).or(failure)?.clone()))
         };
         match chapters.iter().enumerate().rev().find_map(earlier_cause) {
             Some((told, mut cause)) => {
                 cause.chain.extend(chapters[told..].iter().map(link_of));
                 cause
             }
-            None => Cause::of_story(story, self.triggers.get(place).cloned().flatten()),
+            None => Cause::of_story(story, trigger.clone()),
         }
     }
 
     /// Returns why the last plan starts a resource in a place, and not where it has failed.
-    pub(super) fn reason_for_start(&self, place: &Place, failure: &Fall) -> Option<String> {
-        let (plan, earlier) = (&self.plan.as_ref()?.1, self.stories.get(&failure.place)?);
+    pub(super) fn reason_for_start(&self, place: &Place, failure: &RoleLoss) -> Option<String> {
+        let (plan, earlier) = (&self.plan.as_ref()?.1, &self.stories.get(&failure.place)?.0);
         let mut stories = primitives_named(plan.status(), &place.resource).map(|rsc| plan.story_after(rsc, earlier));
         let story = stories.find(|story| story.end().happening.started_on() == Some(&place.node))?;
         (failure.place.node != place.node).then(|| shorten(&story.end().reasons(Tense::Past)))

@@ -4,17 +4,16 @@
 //! The whole state is only read when nodes come and go.
 
 use super::{
-    Cause, Entry, Event, Execution, Fact, Fall, Finder, Journal, Level, Millis, Operation, Origin, Place, Presence,
+    Cause, Entry, Event, Execution, Fact, Finder, Journal, Level, Millis, Operation, Origin, Place, Presence, RoleLoss,
     Sign,
-    fencing::{configured_devices, describe_fence_failure, manual_client, scheduler_reason},
+    detection::DetectionDelays,
+    fencing::{configured_devices, describe_fence_failure, manual_client, pending_requests, scheduler_reason},
     instances::Instances,
     reading::{
         active_instances, active_nodes, changes_membership, changes_more_than_results, describe_change, disturbs_plan,
         fences_after_failures, is_configured, is_exclusive, is_recorded_down, is_remote, is_single, timeout_of,
     },
     reasons::Reasons,
-    requests::Requests,
-    vigil::Vigil,
 };
 use core_agents::{ExecStatus, ocf};
 use core_cib::{Follower, Update};
@@ -40,27 +39,22 @@ pub struct Moment<'a> {
     pub read: &'a dyn Fn(&Document) -> Input,
 }
 
-/// Whether the recorder sees the cluster.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Sight {
-    Clear,
-    /// Not since this time, or not at all so far.
-    Lost(Option<Millis>),
-}
-
 /// The author of a journal.
 ///
 /// Pass it the whole CIB, then each notification of a change and the end of each fencing. Call [`Recorder::tick`] every few
 /// seconds. Add what [`Recorder::take_entries`] returns to the journal.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Recorder {
     cib: Follower,
     finder: Finder,
-    sight: Sight,
+    sees_cluster: bool,
+    /// When it ceased to see the cluster, if it ever has.
+    last_seen: Option<Millis>,
     instances: Instances,
     reasons: Reasons,
-    requests: Requests,
-    vigil: Vigil,
+    /// The requests that were pending in the fencer's last history.
+    requests: Vec<Sign>,
+    delays: DetectionDelays,
     /// The scheduler's reason for each fencing that is under way.
     fence_reasons: BTreeMap<String, String>,
     /// The nodes that the cluster will fence, each with the failure that is the reason.
@@ -78,20 +72,7 @@ impl Recorder {
     pub fn new(journal: &Journal, last_seen: Option<Millis>) -> Recorder {
         let mut instances = Instances::default();
         journal.entries().iter().for_each(|entry| instances.apply(&entry.fact));
-        Recorder {
-            cib: Follower::default(),
-            finder: Finder::default(),
-            sight: Sight::Lost(last_seen),
-            instances,
-            reasons: Reasons::default(),
-            requests: Requests::default(),
-            vigil: Vigil::default(),
-            fence_reasons: BTreeMap::new(),
-            doomed: BTreeMap::new(),
-            remotes_down: BTreeSet::new(),
-            joins_end: None,
-            entries: Vec::new(),
-        }
+        Recorder { last_seen, instances, ..Recorder::default() }
     }
 
     /// Returns the copy of the CIB, unless it is missing.
@@ -103,7 +84,7 @@ impl Recorder {
     /// Returns whether nothing escapes the recorder at present.
     #[must_use]
     pub fn sees_cluster(&self) -> bool {
-        self.sight == Sight::Clear
+        self.sees_cluster
     }
 
     /// Returns the entries since the last call.
@@ -114,8 +95,8 @@ impl Recorder {
     /// Drops the copy of the CIB, which has not been current since a time.
     pub fn handle_disconnection(&mut self, since: Millis) {
         self.cib = Follower::default();
-        if self.sees_cluster() {
-            self.sight = Sight::Lost(Some(since));
+        if std::mem::take(&mut self.sees_cluster) {
+            self.last_seen = Some(since);
         }
     }
 
@@ -149,7 +130,7 @@ impl Recorder {
             self.regain_sight(moment);
             return (update, events);
         }
-        self.vigil.handle_change(&patchset, cib, moment.now);
+        self.delays.handle_change(&patchset, cib, moment.now);
         if update == Update::Configuration || changes_more_than_results(&patchset) {
             self.reasons.history().observe(cib, update == Update::Configuration, moment.now);
         }
@@ -184,13 +165,17 @@ impl Recorder {
             Some(_) => None,
         };
 
-        let devices = self.cib().zip(details.delegate.as_ref()).filter(|_| details.result.is_success());
-        let devices = devices.map(|(cib, delegate)| configured_devices(&(moment.read)(cib), &node, delegate));
+        let devices = match self.cib().zip(details.delegate.as_ref()) {
+            Some((cib, delegate)) if details.result.is_success() => {
+                configured_devices(&(moment.read)(cib), &node, delegate)
+            }
+            _ => Vec::new(),
+        };
         let execution = Some(Execution {
             action: details.action.clone(),
             origin: details.origin.clone().map(String::from),
             delegate: details.delegate.clone(),
-            devices: devices.unwrap_or_default(),
+            devices,
             reason,
             is_late: false,
         });
@@ -205,7 +190,9 @@ impl Recorder {
 
     /// Records the new requests in the fencer's history, with the scheduler's reason if no other fact has it.
     pub fn handle_fence_history(&mut self, history: &[HistoryEntry], moment: Moment<'_>) {
-        for request in self.requests.update(history) {
+        let pending = pending_requests(history);
+        let known = std::mem::replace(&mut self.requests, pending.clone());
+        for request in pending.into_iter().filter(|request| !known.contains(request)) {
             if let Sign::FenceRequest { target, is_manual: false, .. } = &request
                 && let Some(reason) = self.explain_fencing(target, moment)
             {
@@ -249,7 +236,7 @@ impl Recorder {
 
     fn record(&mut self, fact: Fact, moment: Moment<'_>) {
         self.instances.apply(&fact);
-        self.vigil.handle_fact(&fact, moment.now);
+        self.delays.handle_fact(&fact, moment.now);
         self.entries.push(Entry { at: moment.now, fact });
     }
 
@@ -259,16 +246,18 @@ impl Recorder {
 
     /// Ends a gap once the CIB is that of a cluster with a DC, and records what has changed during it.
     fn regain_sight(&mut self, moment: Moment<'_>) {
-        let Sight::Lost(since) = self.sight else { return };
-        let Some(cib) = self.cib().filter(|_| self.finder.has_dc()) else { return };
+        let Some(cib) = self.cib.cib() else { return };
+        if !self.finder.has_dc() {
+            return;
+        }
         let has_quorum = cib.attribute(cib.root(), "have-quorum").is_some_and(core_cib_model::values::is_true);
-        self.sight = Sight::Clear;
+        self.reasons = Reasons::default();
+        self.reasons.history().observe(cib, true, moment.now);
+
+        let since = self.last_seen;
+        self.sees_cluster = true;
         self.record(Fact::Gap(since), moment);
         self.record(Fact::Quorum(has_quorum), moment);
-        self.reasons = Reasons::default();
-        if let Some(cib) = self.cib.cib() {
-            self.reasons.history().observe(cib, true, moment.now);
-        }
         self.doomed.clear();
         self.fence_reasons.clear();
         self.instances.settle(|_| true);
@@ -278,7 +267,7 @@ impl Recorder {
         let has_fallen = |place: &Place| active.get(place).copied().flatten() < Some(self.instances.at(place).level);
         for place in self.instances.working().filter(has_fallen).collect::<Vec<_>>() {
             let cause = Cause::direct(Origin::Unseen, &place, "this node did not see the cause".to_owned());
-            self.presume_fall(&place, cause, since.map(|since| moment.now - since).filter(|time| *time >= 0), moment);
+            self.presume_loss(&place, cause, since.map(|since| moment.now - since).filter(|time| *time >= 0), moment);
         }
         self.record_found(&status, moment);
     }
@@ -292,7 +281,7 @@ impl Recorder {
             }
             // they announce a stop
             Task::Notify => true,
-            Task::Start => self.instances.outage(&operation.resource).is_some_and(Fall::is_own_failure),
+            Task::Start => self.instances.outage(&operation.resource).is_some_and(RoleLoss::is_own_failure),
             _ => false,
         };
         let mut operations = self.finder.new_operations(patchset, cib).into_iter().filter(needs_reason);
@@ -322,7 +311,7 @@ impl Recorder {
         let known = self.entries.len();
         events.iter().for_each(|event| self.handle_event(event, moment));
         let has_outage =
-            self.entries[known..].iter().any(|entry| matches!(&entry.fact, Fact::Fall(fall) if fall.is_outage()));
+            self.entries[known..].iter().any(|entry| matches!(&entry.fact, Fact::RoleLoss(loss) if loss.is_outage()));
         let has_guests = |cib| self.instances.working().any(|place| is_remote(cib, &place.node));
         if has_membership_changed || events.iter().any(|event| matches!(event, Event::Membership(..))) {
             self.joins_end = Some(moment.now + JOIN_TIME);
@@ -336,8 +325,7 @@ impl Recorder {
         match event.clone() {
             Event::Membership(node, state) => {
                 let is_member = self.cib().is_some_and(|cib| !is_remote(cib, &node));
-                let unnoticed =
-                    moment.detection.filter(|_| state == Presence::Lost && is_member && !self.finder.was_erased(&node));
+                let unnoticed = if state == Presence::Lost && is_member { self.detection(&node, moment) } else { None };
                 if matches!(state, Presence::Joining | Presence::Online) {
                     self.doomed.remove(&node);
                 }
@@ -433,8 +421,13 @@ impl Recorder {
         // a controller invents the result of an action that does not end, and the demotion before a stop may have gone unseen
         let is_timed = matches!(operation.status, ExecStatus::Pending | ExecStatus::Done)
             && (instance.level != Level::Promoted || to == Level::Started);
-        let unnoticed = operation.time_since_begin(moment.now).filter(|_| is_timed);
+        let unnoticed = if is_timed { operation.time_since_begin(moment.now) } else { None };
         self.lower(&place, to, self.planned_cause(&place), unnoticed, moment);
+    }
+
+    /// Returns for how long the loss of a member can have gone unnoticed, if that has a limit.
+    fn detection(&self, node: &str, moment: Moment<'_>) -> Option<Millis> {
+        if self.finder.was_erased(node) { None } else { moment.detection }
     }
 
     /// Returns whether a node is a member that is online.
@@ -468,7 +461,7 @@ impl Recorder {
                 }
             }
             Some(level) if level == instance.level || (!is_probe && operation.code == expected) => {
-                self.instances.confirm_fall(&place);
+                self.instances.confirm_loss(&place);
             }
             _ => {
                 // The executor records no duration for a recurring monitor. It may have hung for its whole timeout.
@@ -476,8 +469,8 @@ impl Recorder {
                 if operation.took == 0 && !is_probe {
                     operation.took_max = self.read_status(moment).and_then(|status| timeout_of(&status, &operation));
                 }
-                let took =
-                    operation.took_max.filter(|_| operation.status == ExecStatus::Timeout).unwrap_or(operation.took);
+                let limit = if operation.status == ExecStatus::Timeout { operation.took_max } else { None };
+                let took = limit.unwrap_or(operation.took);
 
                 let failure = Some(operation.describe_result());
                 self.record(Fact::End { place, task: Task::of(operation.task_name()), took, failure }, moment);
@@ -489,7 +482,7 @@ impl Recorder {
     /// Lowers an instance after a failure, and notes whether its node will be fenced for it.
     fn handle_failure(&mut self, operation: &Operation, to: Level, moment: Moment<'_>) {
         let (cause, node) = (operation.as_cause(), &operation.node);
-        let unnoticed = self.vigil.unnoticed(operation, moment.now);
+        let unnoticed = self.delays.unnoticed(operation, moment.now);
         self.lower(&operation.place(), to, cause.clone(), unnoticed, moment);
         let may_doom = operation.task == Task::Stop || self.cib().is_some_and(fences_after_failures);
         let is_doomed = |status: Status| {
@@ -497,12 +490,8 @@ impl Recorder {
         };
         if may_doom && !self.doomed.contains_key(node) && self.read_status(moment).is_some_and(is_doomed) {
             self.doomed.insert(node.clone(), Cause { origin: Origin::Fencing, ..cause.clone() });
-            let reason = format!(
-                "the {} of {} failed: '{}'",
-                operation.task_name(),
-                operation.place(),
-                operation.describe_result()
-            );
+            let (task, place) = (operation.task_name(), operation.place());
+            let reason = format!("the {task} of {place} failed: '{}'", operation.describe_result());
             self.note(Sign::Condemned { target: node.clone(), reason }, moment);
         }
         self.reasons.set_failure(&operation.resource, Some(cause));
@@ -511,22 +500,22 @@ impl Recorder {
     fn raise(&mut self, place: &Place, to: Level, is_found: bool, moment: Moment<'_>) {
         if to > self.instances.at(place).level {
             self.reasons.set_failure(&place.resource, None);
-            let failure = self.instances.outage(&place.resource).filter(|fall| fall.is_own_failure() && !is_found);
+            let failure = self.instances.outage(&place.resource).filter(|loss| loss.is_own_failure() && !is_found);
             let reason = failure.and_then(|failure| self.reasons.reason_for_start(place, failure));
-            self.record(Fact::Rise { place: place.clone(), to, is_found, reason }, moment);
+            self.record(Fact::RoleGain { place: place.clone(), to, is_found, reason }, moment);
         }
     }
 
     fn lower(&mut self, place: &Place, to: Level, cause: Cause, unnoticed: Option<Millis>, moment: Moment<'_>) {
-        self.instances.confirm_fall(place);
+        self.instances.confirm_loss(place);
         if to < self.instances.at(place).level {
-            self.record(Fact::Fall(self.instances.fall(place, to, cause, unnoticed)), moment);
+            self.record(Fact::RoleLoss(self.instances.loss(place, to, cause, unnoticed)), moment);
         }
     }
 
-    fn presume_fall(&mut self, place: &Place, cause: Cause, unnoticed: Option<Millis>, moment: Moment<'_>) {
-        let fall = self.instances.fall(place, Level::Down, cause, unnoticed);
-        self.record(Fact::Fall(Fall { is_presumed: true, ..fall }), moment);
+    fn presume_loss(&mut self, place: &Place, cause: Cause, unnoticed: Option<Millis>, moment: Moment<'_>) {
+        let loss = self.instances.loss(place, Level::Down, cause, unnoticed);
+        self.record(Fact::RoleLoss(RoleLoss { is_presumed: true, ..loss }), moment);
     }
 
     /// Records the instances that work, although no result has said so.
@@ -548,18 +537,17 @@ impl Recorder {
     fn record_losses(&mut self, fenced: Option<&str>, moment: Moment<'_>) {
         let Some(status) = self.read_status(moment) else { return };
         let active = active_instances(&status);
-        let mut places: Vec<(Place, NodeIndex)> = self
-            .instances
-            .working()
-            .filter_map(|place| status.nodes.find(&place.node).map(|node| (place, node)))
-            .collect();
+        let with_node = |place: Place| status.nodes.find(&place.node).map(|node| (place, node));
+        let mut places: Vec<_> = self.instances.working().filter_map(with_node).collect();
         // a guest vanishes with its container
         places.sort_by_key(|(_, node)| status.is_guest_or_remote(*node));
         for (place, node) in places {
             let is_left_running = !status[node].online && active.get(&place).is_some_and(Option::is_some);
-            let loss = self.find_loss(&status, node, &place, fenced == Some(&place.node), moment);
-            if let Some((cause, unnoticed)) = loss.filter(|_| !is_left_running) {
-                self.presume_fall(&place, cause, unnoticed, moment);
+            let is_fenced = fenced == Some(&place.node);
+            if !is_left_running
+                && let Some((cause, unnoticed)) = self.find_loss(&status, node, &place, is_fenced, moment)
+            {
+                self.presume_loss(&place, cause, unnoticed, moment);
             }
         }
         let remotes = status.nodes.ids().filter(|node| status.is_remote(*node)).map(|node| status[node].name.clone());
@@ -587,15 +575,15 @@ impl Recorder {
             }
         };
         let is_gone = is_down || is_fenced || self.finder.presence(&own.name) == Some(Presence::Lost);
-        let unnoticed = moment.detection.filter(|_| !is_remote && !self.finder.was_erased(&own.name));
-        let carrier = container.or(own.connection.and_then(outage_of).filter(|fall| !fall.is_own_failure()));
+        let unnoticed = if is_remote { None } else { self.detection(&own.name, moment) };
+        let carrier = container.or(own.connection.and_then(outage_of).filter(|loss| !loss.is_own_failure()));
         is_gone.then(|| match (self.doomed.get(&own.name), carrier) {
             (Some(failure), _) => {
                 (failure.passed_to(&place.resource, format!("{} was fenced for that", own.name)), unnoticed)
             }
-            (None, Some(fall)) => {
-                let reason = format!("it ran on the node that {} provided", fall.place.resource);
-                (fall.cause.passed_to(&place.resource, reason), fall.unnoticed.filter(|_| container.is_some()))
+            (None, Some(loss)) => {
+                let reason = format!("it ran on the node that {} provided", loss.place.resource);
+                (loss.cause.passed_to(&place.resource, reason), container.and(loss.unnoticed))
             }
             (None, None) => (Cause::direct(Origin::Loss, place, format!("{} was lost", own.name)), unnoticed),
         })

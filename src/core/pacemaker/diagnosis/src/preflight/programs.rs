@@ -5,6 +5,8 @@
 use super::{abridge, unexamined};
 use crate::{Finding, Severity};
 use core_types::{Release, paths::DAEMON_PROGRAMS};
+use schemars::JsonSchema;
+use serde::Serialize;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::LazyLock,
@@ -54,18 +56,26 @@ pub struct Linkage {
 }
 
 /// A program, or a library or plugin, that uses the cluster's libraries.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct Program {
     /// Its file.
     pub path: String,
     /// Whether a process has loaded it.
+    #[serde(rename = "running")]
     pub is_running: bool,
-    /// The symbols that it would miss with Systole's packages alongside the distribution's.
-    pub missing_alongside: BTreeSet<String>,
-    /// The symbols that it would miss with the standalone packages.
-    pub missing_standalone: BTreeSet<String>,
+    /// The symbols that it would miss.
+    pub missing: MissingSymbols,
     /// The libraries that it needs, but that were not found. Its imports from those are not checked.
     pub unread_libraries: Vec<String>,
+}
+
+/// The symbols that a program would miss, for each kind of installation.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct MissingSymbols {
+    /// With Systole's packages alongside the distribution's.
+    pub alongside: BTreeSet<String>,
+    /// With the standalone packages.
+    pub standalone: BTreeSet<String>,
 }
 
 impl Program {
@@ -92,30 +102,22 @@ impl Program {
             linkage.imports.iter().filter(was_there).filter(|symbol| !stays(symbol)).cloned().collect()
         };
         let of_release = format!("alongside-{}", release.version());
-        Program {
-            path,
-            is_running: false,
-            missing_alongside: missing_if(&|soname| is_listed("alongside", soname) || is_listed(&of_release, soname)),
-            missing_standalone: missing_if(&|_| true),
-            unread_libraries: linkage
-                .needed
-                .iter()
-                .filter(|soname| !installed.contains_key(*soname))
-                .cloned()
-                .collect(),
-        }
+        let alongside = missing_if(&|soname| is_listed("alongside", soname) || is_listed(&of_release, soname));
+        let missing = MissingSymbols { alongside, standalone: missing_if(&|_| true) };
+        let unread = linkage.needed.iter().filter(|soname| !installed.contains_key(*soname));
+        Program { path, is_running: false, missing, unread_libraries: unread.cloned().collect() }
     }
 
     /// Returns with which kinds of installation it runs.
     #[must_use]
     pub fn finding(&self) -> Finding {
         let name = format!("{}{}", self.path, if self.is_running { " (running)" } else { "" });
-        let (severity, packages, missing, advice) = if !self.missing_alongside.is_empty() {
+        let (severity, packages, missing, advice) = if !self.missing.alongside.is_empty() {
             let advice = "Rebuild it with the public API only, or leave out Systole's packages of libraries";
-            (Severity::Critical, "either kind of installation", &self.missing_alongside, advice)
-        } else if !self.missing_standalone.is_empty() {
+            (Severity::Critical, "either kind of installation", &self.missing.alongside, advice)
+        } else if !self.missing.standalone.is_empty() {
             let advice = "It runs if you install Systole alongside the distribution's packages";
-            (Severity::Warning, "the standalone packages", &self.missing_standalone, advice)
+            (Severity::Warning, "the standalone packages", &self.missing.standalone, advice)
         } else if !self.unread_libraries.is_empty() {
             let text =
                 format!("{name} was not checked, because the search did not find {}", abridge(&self.unread_libraries));

@@ -7,7 +7,7 @@ use super::{
     graphs::{Graph, never_ends},
     safeguards::describe,
 };
-use crate::{Finding, Severity, forecast::input_like};
+use crate::{Finding, Severity, forecast::input_like, group_by};
 use core_cib_model::options::SAFEGUARDS;
 use core_messages::departure::{Departure, Safeguards};
 use core_scheduler::{Settings, schedule};
@@ -66,8 +66,8 @@ fn find_cause(input: &Input, ours: &Graph, upstream: &Document) -> Option<String
 pub struct Replay {
     /// The number of inputs that both schedulers have planned.
     pub compared: usize,
-    /// Each difference with the inputs that have it. A lasting state shows the same one many times.
-    differences: Vec<(Finding, Vec<String>)>,
+    /// A finding for each input with a difference.
+    differences: Vec<Finding>,
 }
 
 impl Replay {
@@ -81,34 +81,28 @@ impl Replay {
             return;
         }
 
-        let mut finding = match find_cause(input, &ours, upstream) {
-            Some(cause) => Finding::new(Severity::Warning, "intended-decision", "", text).advise(cause),
-            None => {
-                let severity = if ours.has_actions_of(&theirs) { Severity::Warning } else { Severity::Critical };
-                Finding::new(severity, "different-decision", "", text).advise(
-                    "No safeguard causes this. Unless the manual lists it among the scheduler's differences, please report it",
-                )
-            }
+        let advice =
+            "No safeguard causes this. Unless the manual lists it among the scheduler's differences, please report it";
+        let (severity, kind, advice) = match find_cause(input, &ours, upstream) {
+            Some(cause) => (Severity::Warning, "intended-decision", cause),
+            None if ours.has_actions_of(&theirs) => (Severity::Warning, "different-decision", advice.to_owned()),
+            None => (Severity::Critical, "different-decision", advice.to_owned()),
         };
-        finding.resources = ours.affected(&theirs).into_iter().map(str::to_owned).collect();
-
-        match self.differences.iter_mut().find(|(known, _)| *known == finding) {
-            Some((_, names)) => names.push(name.to_owned()),
-            None => self.differences.push((finding, vec![name.to_owned()])),
-        }
+        let resources = ours.affected(&theirs).into_iter().map(str::to_owned).collect();
+        self.differences.push(Finding { resources, ..Finding::new(severity, kind, name, text).advise(advice) });
     }
 
     /// Returns the names of the inputs with different plans.
     pub fn differing(&self) -> impl Iterator<Item = &String> {
-        self.differences.iter().flat_map(|(_, names)| names)
+        self.differences.iter().map(|finding| &finding.subject)
     }
 
     /// Returns a finding for each difference. Its subject is the first input that has it.
     pub fn findings(&self) -> impl Iterator<Item = Finding> {
-        self.differences.iter().map(|(finding, names)| Finding {
-            subject: names[0].clone(),
-            text: format!("In {}, {}", abridge(names), finding.text),
-            ..finding.clone()
+        // A lasting state shows the same difference in many inputs.
+        group_by(&self.differences, |own| (&own.text, &own.advice, &own.resources)).into_iter().map(|same| {
+            let names = abridge(same.iter().map(|own| &own.subject));
+            Finding { text: format!("In {names}, {}", same[0].text), ..same[0].clone() }
         })
     }
 }

@@ -143,7 +143,7 @@ fn judge_options(status: &Status, findings: &mut Vec<Finding>) {
     }
 
     for name in options.safeguards.unknown_names() {
-        let text = format!("{} names {name}, which is no safeguard", Safeguards::PROPERTY);
+        let text = format!("{} names {name}, which is not a safeguard", Safeguards::PROPERTY);
         findings.push(Finding::new(Warning, "cluster-option", Safeguards::PROPERTY, text).advise("Correct the name"));
     }
     for Setting { name, .. } in options.invalid() {
@@ -164,8 +164,7 @@ fn judge_resources(status: &Status, surroundings: &Surroundings, findings: &mut 
                 findings.push(Finding::new(Critical, "agent-class", id, text).advise("Use another agent"));
             }
             Class::Stonith => {
-                let agent = Surroundings::agent_of(definition).and_then(|key| surroundings.agents.get(&key)?.as_ref());
-                for (text, advice) in changed_parameters(status, rsc, agent) {
+                for (text, advice) in changed_parameters(status, rsc, surroundings.description_of(definition)) {
                     findings.push(Finding::new(Warning, "fence-parameter", id, text).advise(advice));
                 }
             }

@@ -1,13 +1,17 @@
 //! Finds the elements in which two configurations differ, and applies some of these differences.
 
+use crate::{null_if_empty, word};
 use core_xml::{Document, Element};
+use schemars::JsonSchema;
+use serde::Serialize;
 use std::{collections::HashMap, fmt};
 
 /// Elements whose children have an order that matters.
 const ORDERED: [&str; 2] = ["group", "resource_set"];
 
 /// What has happened to an element.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
 pub enum EditKind {
     /// It is new.
     Added,
@@ -19,33 +23,28 @@ pub enum EditKind {
     Reordered,
 }
 
-impl EditKind {
-    /// Returns the name in lower case.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        match self {
-            EditKind::Added => "added",
-            EditKind::Removed => "removed",
-            EditKind::Changed => "changed",
-            EditKind::Reordered => "reordered",
-        }
-    }
-}
-
 /// A difference in one element of the configuration.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Edit {
-    /// See [`EditKind`].
+    /// `added`, `removed`, `changed` or `reordered`.
+    #[serde(rename = "change")]
+    #[schemars(with = "String")]
     pub kind: EditKind,
-    /// The element's id. Empty if it has none.
+    /// The element's id, if it has one.
+    #[serde(with = "null_if_empty")]
+    #[schemars(with = "Option<String>")]
     pub id: String,
     /// What the element is, such as `parameter ip of web`. It has no values, because they can be secret.
+    #[serde(rename = "element")]
     pub description: String,
     /// The element in the old CIB, or its parent if it is added.
+    #[serde(skip)]
     old: Element,
     /// The element in the new CIB, unless it is removed.
+    #[serde(skip)]
     new: Option<Element>,
     /// For an added element: the next one that the old CIB has, too.
+    #[serde(skip)]
     next: Option<Element>,
 }
 
@@ -59,7 +58,7 @@ impl Edit {
 
 impl fmt::Display for Edit {
     fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(to, "{} {}", self.kind.name(), self.description)
+        write!(to, "{} {}", word(self.kind), self.description)
     }
 }
 
@@ -91,11 +90,8 @@ fn describe(cib: &Document, element: Element) -> String {
         Some("utilization") => "utilization",
         _ => "option",
     };
-    let pairs: Vec<&str> = cib
-        .elements(element)
-        .filter(|pair| cib.is_named(*pair, "nvpair"))
-        .filter_map(|pair| cib.attribute(pair, "name"))
-        .collect();
+    let pairs = cib.elements(element).filter(|pair| cib.is_named(*pair, "nvpair"));
+    let pairs: Vec<&str> = pairs.filter_map(|pair| cib.attribute(pair, "name")).collect();
     match (name, cib.parent(element)) {
         ("nvpair", Some(set)) => format!("{} {}{of}", noun(set), cib.attribute(element, "name").unwrap_or(id)),
         _ if !pairs.is_empty() => format!("{} {}{of}", noun(element), pairs.join(", ")),

@@ -13,6 +13,7 @@ use crate::{
     Call, Finding, Severity, Surroundings, Unanswered, Verdict, abridge,
     check::{Prediction, started},
     forecast::{Services, input_like, service_of, services},
+    null_if_empty,
     readiness::subjects::reconfigured,
     verdict::of_resources,
 };
@@ -25,13 +26,16 @@ use std::{collections::BTreeSet, mem::discriminant};
 const EDITS_MAX: usize = 200;
 
 /// An interruption of a resource, or the fencing of a node.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, schemars::JsonSchema)]
 pub struct Disruption {
     /// The resource or the node.
     pub subject: String,
     /// What happens to the resource. `None` for a node.
+    #[serde(skip)]
     pub happening: Option<Happening>,
-    /// Why the scheduler does this. Empty for a node.
+    /// Why the scheduler does this. None for a node.
+    #[serde(with = "null_if_empty")]
+    #[schemars(with = "Option<String>")]
     pub reason: String,
     /// The edits that cause it. There are none if there are too many edits, or if only several together suffice.
     pub causes: Vec<Edit>,
@@ -111,23 +115,15 @@ pub fn with_standby(cluster: Input, name: &str) -> Option<Document> {
     // Remote nodes and guests need no entry until they get an attribute.
     let known = cib.elements(nodes).find(|entry| cib.id(*entry) == Some(&node.id));
     let entry = known.unwrap_or_else(|| {
-        let entry = cib.append_element(nodes, "node");
-        for (name, value) in [("id", node.id.as_str()), ("uname", &node.name), ("type", "remote")] {
-            cib.set_attribute(entry, name, value);
-        }
-        entry
+        cib.append_element_with(nodes, "node", [("id", node.id.as_str()), ("uname", &node.name), ("type", "remote")])
     });
 
     let mut pairs = cib.elements(entry).flat_map(|set| cib.elements(set));
     let known = pairs.find(|pair| cib.attribute(*pair, "name") == Some("standby"));
     drop(pairs);
     let pair = known.unwrap_or_else(|| {
-        let set = cib.append_element(entry, "instance_attributes");
-        cib.set_attribute(set, "id", &format!("preview-{}", node.id));
-        let pair = cib.append_element(set, "nvpair");
-        cib.set_attribute(pair, "id", &format!("preview-{}-standby", node.id));
-        cib.set_attribute(pair, "name", "standby");
-        pair
+        let set = cib.append_element_with(entry, "instance_attributes", [("id", &*format!("preview-{}", node.id))]);
+        cib.append_element_with(set, "nvpair", [("id", &*format!("preview-{}-standby", node.id)), ("name", "standby")])
     });
     cib.set_attribute(pair, "value", "on");
     Some(cib)
@@ -178,12 +174,11 @@ fn try_cib(model: &Input, cib: Document, surroundings: &Surroundings) -> Preview
     let fencing = |node: String| Disruption { subject: node, ..Disruption::default() };
     let mut disruptions: Vec<Disruption> = forecast.fenced.into_iter().map(fencing).collect();
     for plan in &forecast.plans {
-        let is_interrupted =
-            |happening: &Happening| happening.interrupted_on().is_some() && !matches!(happening, Happening::IsStuck(_));
-        for rsc in
-            plan.status().resources.all_primitives().into_iter().filter(|rsc| is_interrupted(&plan.happening(*rsc)))
-        {
+        for rsc in plan.status().resources.all_primitives() {
             let happening = plan.happening(rsc);
+            if happening.interrupted_on().is_none() || matches!(happening, Happening::IsStuck(_)) {
+                continue;
+            }
             let subject = plan.status().resources.printable_id(rsc).to_owned();
             let node = happening.interrupted_on().unwrap_or_default();
             let successors = find_successors(&subject, node, &before, &forecast.services);
@@ -191,13 +186,8 @@ fn try_cib(model: &Input, cib: Document, surroundings: &Surroundings) -> Preview
             let defect = defects.iter().find(|down| down.resources.contains(&subject));
             let reason =
                 defect.map_or_else(|| plan.story(rsc).end().reasons(Tense::Present), |down| down.reason.clone());
-            disruptions.push(Disruption {
-                subject,
-                happening: Some(happening),
-                reason,
-                causes: Vec::new(),
-                successors,
-            });
+            let happening = Some(happening);
+            disruptions.push(Disruption { subject, happening, reason, causes: Vec::new(), successors });
         }
     }
     disruptions.sort_by_key(|own| own.successors.is_none());
@@ -217,7 +207,12 @@ impl Preview {
 
         let mut findings = [&self.outages[..], &self.unanswered].concat();
         findings.extend(warn("deletion", "deletes", deleted.collect(), "Keep a backup of the CIB"));
-        findings.extend(warn("disruption", "disrupts", Vec::from_iter(disrupted), "Make it when that does no harm"));
+        findings.extend(warn(
+            "disruption",
+            "disrupts",
+            Vec::from_iter(disrupted),
+            "Apply it at a time when the disruption is acceptable",
+        ));
         findings
     }
 
@@ -277,7 +272,10 @@ impl Preview {
         for is_alone in [false, true] {
             let open: Vec<usize> =
                 (0..disruptions.len()).filter(|index| disruptions[*index].causes.is_empty()).collect();
-            for (index, edit) in edits.iter().enumerate().filter(|_| !open.is_empty() && edits.len() <= EDITS_MAX) {
+            if open.is_empty() || edits.len() > EDITS_MAX {
+                break;
+            }
+            for (index, edit) in edits.iter().enumerate() {
                 let chosen = edits.iter().enumerate().filter(|(own, _)| (*own == index) == is_alone);
                 let found =
                     try_cib(current, edits::apply(old, new, chosen.map(|(_, edit)| edit)), surroundings).disruptions;

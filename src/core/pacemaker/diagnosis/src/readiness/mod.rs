@@ -306,7 +306,7 @@ impl Readiness {
     /// Returns the remark about the online nodes that have no results.
     pub(crate) fn find_untested(&self) -> Option<Finding> {
         let text = format!("Agents and fence devices were not tested on {}", enumerate(&self.untested));
-        let advice = "Run there as root: cluster-status verify. Or: systemctl enable --now cluster-status-verify.timer";
+        let advice = "On each of them, run as root: cluster-status verify. Or: systemctl enable --now cluster-status-verify.timer";
         (!self.untested.is_empty()).then(|| Finding::new(Severity::Ok, "unverified", "", text).advise(advice))
     }
 
@@ -322,6 +322,11 @@ impl Readiness {
             let broken = node.tests.iter().filter(|(_, evidence)| evidence.certainty == Certainty::Broken);
             broken.map(move |(subject, evidence)| (name.as_str(), subject, evidence.reason.as_str()))
         })
+    }
+
+    /// Returns whether something was broken on a node, and has not been tested since its parameters or its role changed.
+    pub(crate) fn was_broken(&self, subject: &Subject, node: &str) -> bool {
+        self.doubted.iter().any(|(name, own)| name == node && own == subject)
     }
 
     /// Returns all that would not work, each with its node and its reason.
@@ -401,7 +406,10 @@ fn compare_hosts(status: &Status, reports: &BTreeMap<NodeIndex, &NodeReport>) ->
             findings
                 .push(Finding::new(Severity::Warning, "host-setting", &warning.subject, text).advise(&warning.advice));
         }
-        for (name, value) in report.facts.iter().filter(|_| !report.is_expired(status.input.now.timestamp())) {
+        if report.is_expired(status.input.now.timestamp()) {
+            continue;
+        }
+        for (name, value) in &report.facts {
             facts.entry(name).or_default().entry(value).or_default().push(node);
         }
     }

@@ -166,7 +166,9 @@ impl History {
 
             let present: BTreeSet<&str> = state.attributes().map(|(name, _)| name).collect();
             for name in present.iter().filter_map(|name| last_failure_name(name)) {
-                if let Some(time) = known.attributes.get(&name).filter(|_| !present.contains(&*name)) {
+                if !present.contains(&*name)
+                    && let Some(time) = known.attributes.get(&name)
+                {
                     set_attribute(complete.to_mut(), node, &name, Some(time));
                 }
             }

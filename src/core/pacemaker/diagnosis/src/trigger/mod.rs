@@ -43,7 +43,7 @@ pub enum TriggerKind {
 }
 
 /// The origin of a configuration change, as the CIB manager recorded it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct Author {
     /// The user.
     pub user: Option<String>,

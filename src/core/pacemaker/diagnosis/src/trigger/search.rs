@@ -8,7 +8,7 @@ use super::{
 use crate::{
     journal::{Millis, Place, format_duration, shorten},
     preview::edits,
-    with_configuration,
+    with_configuration, word,
 };
 use core_cib_model::values::to_millis;
 use core_messages::attributes::{FAIL_COUNT, SHUTDOWN_ATTRIBUTE};
@@ -215,7 +215,7 @@ impl Search {
                     1 => String::new(),
                     all => format!(" (one of {all} edits)"),
                 };
-                let change = format!("{}{others} was {}", edit.description, edit.kind.name());
+                let change = format!("{}{others} was {}", edit.description, word(edit.kind));
                 Trigger { author: batch.author.clone(), ..trigger(TriggerKind::Configuration, change, true) }
             }
             Step::Time(since) => {
@@ -224,10 +224,8 @@ impl Search {
                 match due.max_by_key(|(_, place, _)| story.chapters().iter().any(|own| own.resource == place.resource))
                 {
                     Some((at, place, timeout)) => {
-                        let change = format!(
-                            "the failure of {place} expired after {} (failure-timeout)",
-                            format_duration(*timeout)
-                        );
+                        let timeout = format_duration(*timeout);
+                        let change = format!("the failure of {place} expired after {timeout} (failure-timeout)");
                         Trigger { at: *at, ..trigger(TriggerKind::FailureExpired, change, false) }
                     }
                     None => trigger(TriggerKind::Time, "a time-based rule began or ceased to apply".to_owned(), true),
@@ -248,13 +246,11 @@ impl Search {
             }
             Step::Attribute { node, name, old, new, .. } => {
                 let (kind, change, is_planned) = describe_attribute(node, name, old.as_deref(), new.as_deref());
-                match self
-                    .find_join(index, node)
-                    .filter(|_| old.is_none() && kind == TriggerKind::Attribute && !is_planned)
-                {
+                let is_set_by_agent = old.is_none() && kind == TriggerKind::Attribute && !is_planned;
+                match self.find_join(index, node) {
                     // Agents set their attributes, such as promotion scores, as they start on a node that has returned. That can
                     // only attract resources.
-                    Some(join) if story.end().happening.interrupted_on() != Some(node) => {
+                    Some(join) if is_set_by_agent && story.end().happening.interrupted_on() != Some(node) => {
                         let join = self.describe(join, story)?;
                         Trigger { change: shorten(&format!("{}, and then {change}", join.change)), ..join }
                     }

@@ -10,11 +10,7 @@ fn find_state(cib: &Document, node: &str) -> Option<Element> {
 /// Returns the element at a path below `top`, and creates what is missing.
 fn descend(cib: &mut Document, top: Element, path: [&str; 2]) -> Element {
     path.into_iter().fold(top, |parent, name| {
-        cib.child(parent, Some(name)).unwrap_or_else(|| {
-            let child = cib.append_element(parent, name);
-            cib.set_attribute(child, "id", name);
-            child
-        })
+        cib.child(parent, Some(name)).unwrap_or_else(|| cib.append_element_with(parent, name, [("id", name)]))
     })
 }
 
@@ -26,10 +22,7 @@ pub(crate) fn set_attribute(cib: &mut Document, node: &str, name: &str, value: O
 
     let Some(value) = value else { return };
     let set = descend(cib, state, [names::TRANSIENT_ATTRIBUTES, "instance_attributes"]);
-    let pair = cib.append_element(set, "nvpair");
-    for (field, text) in [("id", &*format!("undo-{node}-{name}")), ("name", name), ("value", value)] {
-        cib.set_attribute(pair, field, text);
-    }
+    cib.append_element_with(set, "nvpair", [("id", &*format!("undo-{node}-{name}")), ("name", name), ("value", value)]);
 }
 
 /// Makes a node available for resources, or empty and unavailable. Standby does the latter for remote nodes too.

@@ -4,18 +4,21 @@
 mod fencing;
 
 use crate::{
-    Corosync, Finding, Risks, Severity, Surroundings, Survey, Unanswered, abridge, advice, journal::Observation, plan,
-    readiness::repair_advice, shell_word,
+    Corosync, Finding, Risks, Severity, Surroundings, Survey, Unanswered, abridge, advice, group_by,
+    journal::Observation,
+    null_if_empty, plan,
+    readiness::{repair_advice, subjects::is_promotable},
+    shell_word, unique,
 };
 use core_agents::ocf;
 use core_cib_model::values::format_score;
 use core_messages::fencer::HistoryEntry;
 use core_scheduler::{Ground, Happening, Plan, Tense, enumerate, with_ticket_losses};
 use core_status::{NodeIndex, Role, RscFlags, RscId, Status};
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashSet};
 
-/// A fault of the network that Systole's corosync works round, and publishes in its map.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// A fault of the network that Systole's Corosync works around, and publishes in its map.
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, schemars::JsonSchema)]
 pub struct NetworkFault {
     /// `relayed`, `backoff`, `lossy` or `key`.
     pub kind: String,
@@ -23,7 +26,9 @@ pub struct NetworkFault {
     pub node: String,
     /// The name of that node.
     pub peer: String,
-    /// The link's number. Empty unless the fault is one of a link.
+    /// The link's number, if the fault is one of a link.
+    #[serde(with = "null_if_empty")]
+    #[schemars(with = "Option<String>")]
     pub link: String,
     /// What is wrong.
     pub text: String,
@@ -109,7 +114,6 @@ impl Verdict {
         // the instances of a clone have the same findings
         let mut seen = HashSet::new();
         findings.retain(|finding| seen.insert(finding.text.clone()));
-        findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
         // the lines are aligned for a terminal
         let planned = plan.summary().iter().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
 
@@ -119,6 +123,7 @@ impl Verdict {
             1 | 2 => None,
             _ => Some("only this node's links are covered"),
         };
+        findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
         Verdict { findings, planned, gaps: gap.into_iter().map(str::to_owned).collect() }
     }
 
@@ -196,20 +201,10 @@ struct Symptom {
 
 /// Returns one finding for each cause. It is about a resource that suffers directly, and names the others.
 fn merge(symptoms: impl Iterator<Item = Symptom>) -> impl Iterator<Item = Finding> {
-    let (mut groups, mut places) = (Vec::<Vec<Symptom>>::new(), HashMap::new());
-    for symptom in symptoms {
-        let key = (symptom.finding.kind, symptom.finding.severity.code(), symptom.cause.clone());
-        let place = *places.entry(key).or_insert(groups.len());
-        match groups.get_mut(place) {
-            Some(group) => group.push(symptom),
-            None => groups.push(vec![symptom]),
-        }
-    }
+    let groups = group_by(symptoms, |own| (own.finding.kind, own.finding.severity.code(), own.cause.clone()));
     groups.into_iter().map(|mut group| {
         group.sort_by_key(|symptom| symptom.is_secondary);
-        let mut seen = HashSet::new();
-        let names = group.iter().map(|symptom| symptom.finding.subject.clone());
-        let resources: Vec<String> = names.filter(|name| seen.insert(name.clone())).collect();
+        let resources = unique(group.iter().map(|symptom| symptom.finding.subject.clone()));
         let others = abridge(resources.iter().skip(1));
         let mut finding = Finding { resources, ..group.swap_remove(0).finding };
         if !others.is_empty() {
@@ -274,7 +269,9 @@ fn of_node(status: &Status, id: NodeIndex, plan: &Plan, history: &[HistoryEntry]
         state if node.online => (state, format!("Put {name} back into service when your work is done")),
         state => (state, format!("Start {name}")),
     };
-    let finding = Finding::new(Severity::Warning, "node", name, format!("{name} is {state}")).advise(advice);
+    let preposition = if state.starts_with("standby") || state == "maintenance" { "in " } else { "" };
+    let finding =
+        Finding::new(Severity::Warning, "node", name, format!("{name} is {preposition}{state}")).advise(advice);
     if !node.is_unclean() {
         return Some(finding);
     }
@@ -301,20 +298,16 @@ fn of_resource(status: &Status, plan: &Plan, top: RscId) -> Vec<Symptom> {
     let mut findings: Vec<Symptom> = parts.iter().filter_map(|rsc| of_state(status, *rsc)).collect();
     // a clone or a bundle provides its service as long as one instance runs
     let kin = |rsc: RscId| {
-        let is_bundled = resources.is_bundled(rsc);
-        let is_kin = move |other: &&RscId| match is_bundled {
+        let is_kin = move |other: &&RscId| match resources.is_bundled(rsc) {
             true => resources.is_content(**other) == resources.is_content(rsc),
-            false => {
-                **other == rsc
-                    || (!status[rsc].is(RscFlags::UNIQUE) && status[**other].definition == status[rsc].definition)
-            }
+            false if status[rsc].is(RscFlags::UNIQUE) => **other == rsc,
+            false => status[**other].definition == status[rsc].definition,
         };
         parts.iter().filter(is_kin).copied()
     };
     for rsc in parts.iter().copied().filter(|rsc| kin(*rsc).next() == Some(*rsc) && !resources.is_disabled(*rsc)) {
-        let is_promotable = status[resources.top_level(rsc)].is(RscFlags::PROMOTABLE);
-        let wants_promotion =
-            status[resources.top_level(rsc)].clone_kind().is_some_and(|clone| is_promotable && clone.promoted_max > 0);
+        let clone = status[resources.top_level(rsc)].clone_kind();
+        let wants_promotion = is_promotable(status, rsc) && clone.is_some_and(|clone| clone.promoted_max > 0);
         if kin(rsc).all(|other| status[other].running_on.is_empty()) {
             let starting = kin(rsc).find(|other| plan.happening(*other) != Happening::StaysStopped);
             findings.push(of_stopped(plan, starting.unwrap_or(rsc)));
@@ -344,7 +337,7 @@ fn of_state(status: &Status, rsc: RscId) -> Option<Symptom> {
     let (severity, kind, text, advice) = if resource.is(RscFlags::BLOCKED) {
         (Severity::Critical, "blocked", format!("is blocked{cause}{place}"), repair())
     } else if resource.is(RscFlags::FAILED) {
-        (Severity::Critical, "failed", format!("is failed{place}"), "Wait for its recovery".to_owned())
+        (Severity::Critical, "failed", format!("has failed{place}"), "Wait for its recovery".to_owned())
     } else if status.is_multiply_active(rsc) {
         let advice = "Stop all copies but one, and check its data".to_owned();
         (Severity::Critical, "multiply-active", format!("is active{place}"), advice)
@@ -410,10 +403,8 @@ fn of_failures(status: &Status, known: &[Finding]) -> Vec<Finding> {
         status.nodes.ids().filter(|node| status[*node].online && status[*node].has_fail_counts()).collect();
     for rsc in resources.all_primitives() {
         let counts = nodes.iter().map(|node| (status.recorded_failures(*node, rsc).count, &status[*node].name));
-        let counts: Vec<String> = counts
-            .filter(|(count, _)| *count > 0)
-            .map(|(count, node)| format!("{} on {node}", format_score(count)))
-            .collect();
+        let counts = counts.filter(|(count, _)| *count > 0);
+        let counts: Vec<String> = counts.map(|(count, node)| format!("{} on {node}", format_score(count))).collect();
         if !counts.is_empty() {
             findings.push(finding(rsc, format!("has a fail count of {}", enumerate(&counts))));
         }
@@ -421,10 +412,8 @@ fn of_failures(status: &Status, known: &[Finding]) -> Vec<Finding> {
     let shown = status.failures.iter().filter(|failure| !failure.entry.is_impossible_probe());
     for failure in shown.filter(|failure| status.recorded_failures(failure.node, failure.rsc).count == 0) {
         let (entry, node) = (&failure.entry, &status[failure.node].name);
-        findings.push(finding(
-            failure.rsc,
-            format!("has a failed {} on {node}: {}", entry.task, ocf::describe(entry.code)),
-        ));
+        let text = format!("has a failed {} on {node}: {}", entry.task, ocf::describe(entry.code));
+        findings.push(finding(failure.rsc, text));
     }
     let is_cause_of = |own: &Finding, down: &Finding| {
         down.kind == "down" && down.subject == own.subject && down.advice.contains("--cleanup")

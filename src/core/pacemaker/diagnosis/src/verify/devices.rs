@@ -34,8 +34,10 @@ pub(super) fn test(site: Site<'_>, coverage: &Coverage, report: &mut NodeReport)
     let configured = devices(status);
     for query in coverage.queries(&status[node].name) {
         let targets = targets_of(status, &query);
-        let Some(&rsc) = configured.get(query.id()).filter(|_| !targets.is_empty()) else { continue };
-        if let Some(content) = site.host.read(&query.metadata().path).filter(|_| !query.is_plugin()) {
+        let (Some(&rsc), [_, ..]) = (configured.get(query.id()), &targets[..]) else { continue };
+        if !query.is_plugin()
+            && let Some(content) = site.host.read(&query.metadata().path)
+        {
             report.facts.insert(format!("fence agent {}", agent_name(status, rsc)), fingerprint(&content));
         }
 
@@ -161,9 +163,9 @@ impl Device<'_> {
         let reply = self.ask(&FenceAction::Status, Some(target))?;
         match reply.code {
             0 => Ok(()),
-            IS_OFF if node.online && !node.is_unclean() => {
-                Err(Tested::broken(format!("the device reports that {name} is off, so it would switch something else")))
-            }
+            IS_OFF if node.online && !node.is_unclean() => Err(Tested::broken(format!(
+                "the device reports that {name} is off, so it would power off the wrong machine"
+            ))),
             IS_OFF => Err(Tested::skipped(format!("{name} was off"))),
             _ => Err(self.failure(&format!("the device cannot report the status of {name}"), &reply)),
         }

@@ -63,7 +63,9 @@ fn find_written(site: Site<'_>, parameters: &BTreeMap<String, String>, shared: &
     }
 
     let mut seen = BTreeSet::new();
-    while let Some(file) = unread.pop().filter(|_| seen.len() < FILES_MAX) {
+    while seen.len() < FILES_MAX
+        && let Some(file) = unread.pop()
+    {
         // Only a pattern with one star in its last part is understood.
         let (fixed, ending) = file.split_once('*').unwrap_or((&file, ""));
         let place = if file.contains('*') { fixed.rsplit_once('/').unwrap_or_default().0 } else { fixed };
@@ -106,7 +108,7 @@ pub(super) fn test(site: Site<'_>, rsc: RscId, absent: &Absent<'_>) -> Result<()
         // A file needs its directory, too. So does a path that the service has yet to create.
         let own = inspect(&path);
         let is_complete = own.as_ref().is_some_and(|own| own.entries.is_some() || own.is_hanging || !is_local(own));
-        let parent = Path::new(&path).parent().and_then(Path::to_str).filter(|_| !is_complete);
+        let parent = if is_complete { None } else { Path::new(&path).parent().and_then(Path::to_str) };
         for state in own.into_iter().chain(parent.and_then(inspect)).filter(is_local) {
             if state.is_hanging {
                 return Err(hanging(&label));

@@ -19,7 +19,7 @@ pub(super) fn without_reply(cause: NoReply, query: &Query) -> Tested {
         NoReply::Missing => Tested::broken(format!("the agent {agent} is not installed")),
         NoReply::NotExecutable => Tested::broken(format!("the agent {agent} cannot be executed")),
         NoReply::Timeout if query.timeout == AGENT_TIMEOUT_MAX => {
-            Tested::skipped(format!("the agent {agent} needs longer than verify waits"))
+            Tested::skipped(format!("the agent {agent} takes longer than verify waits"))
         }
         NoReply::Timeout => Tested::broken(format!("the agent {agent} timed out after {} s", query.timeout.as_secs())),
         NoReply::NoSandbox => Tested::untested("it was not validated, because this host cannot provide a sandbox"),

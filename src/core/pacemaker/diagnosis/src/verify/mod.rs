@@ -144,6 +144,11 @@ impl Site<'_> {
         self.host.run(&tool(program, arguments)).ok()
     }
 
+    /// Returns what a tool prints; nothing if it is missing or hangs.
+    fn output_of(&self, program: &str, arguments: &[&str]) -> String {
+        self.run_tool(program, arguments).unwrap_or_default().stdout
+    }
+
     /// Returns the query for a tool that can have side effects.
     fn confine(&self, program: &str, arguments: &[&str]) -> Query {
         Query { sandbox: Some(self.mounts.visible.clone()), ..tool(program, arguments) }
@@ -232,10 +237,8 @@ pub fn validate_change(
     let judge = |(before, after)| {
         let tested = validate(new, after).filter(|tested| tested.certainty == Certainty::Broken)?;
         validate(old, before).filter(|earlier| earlier.reason != tested.reason)?;
-        Some((
-            new.resources.definition(after).id.clone(),
-            format!("with its new parameters on {name}, {}", tested.reason),
-        ))
+        let reason = format!("with its new parameters on {name}, {}", tested.reason);
+        Some((new.resources.definition(after).id.clone(), reason))
     };
     reconfigured(old, new).into_iter().filter_map(judge).collect()
 }

@@ -45,9 +45,9 @@ pub(super) fn test(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut
         "IPv6addr" => test_carrier(site, get("ipv6addr", ""), get("nic", "")),
         "symlink" if !is_active && get("backup_suffix", "").is_empty() => match site.host.inspect(get("link", "")) {
             Some(_) if site.fails("test", &["-L", get("link", "")]) => {
-                Err(Tested::broken("a file is in the place of its link"))
+                Err(Tested::broken("a file exists where its link belongs"))
             }
-            Some(_) => Err(Tested::untested("its link exists already")),
+            Some(_) => Err(Tested::untested("its link already exists")),
             None => Ok(()),
         },
         "Filesystem" => {
@@ -87,7 +87,7 @@ pub(super) fn test(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut
         "nginx" if !is_active => {
             // This prints the configuration with all included files.
             let dump = site.host.run(&site.confine("nginx", &["-T", "-c", configuration]));
-            test_web_server(site, &dump.unwrap_or_default().stdout)
+            test_web_server(site, &dump.map_err(|_| Tested::skipped("nginx could not print its configuration"))?.stdout)
         }
         "apache" if !is_active => {
             let ports = test_web_server(site, &read_apache(site, configuration));
@@ -109,14 +109,14 @@ pub(super) fn default_configuration(agent: &str) -> Option<&'static str> {
 /// Tests that the interface of an IP address is connected. The agent starts without a carrier, and its monitor passes.
 fn test_carrier(site: Site<'_>, address: &str, interface: &str) -> Result<(), Tested> {
     let family = if address.contains(':') { "-6" } else { "-4" };
-    let routes = site.run_tool("ip", &["-o", family, "route", "list", "match", address]).unwrap_or_default().stdout;
+    let routes = site.output_of("ip", &["-o", family, "route", "list", "match", address]);
     let direct = routes.lines().filter(|route| !route.contains(" via "));
     let routed = direct.filter_map(|route| route.split_once(" dev ")?.1.split(' ').next());
 
     // A label can follow the name.
     let names: Vec<&str> = if interface.is_empty() { routed.collect() } else { interface.split(':').take(1).collect() };
-    let show = |name: &&str| site.run_tool("ip", &["-o", "link", "show", "dev", name]).unwrap_or_default().stdout;
-    let links: Vec<String> = names.iter().map(show).collect();
+    let links: Vec<String> =
+        names.iter().map(|name| site.output_of("ip", &["-o", "link", "show", "dev", name])).collect();
 
     if !links.is_empty() && links.iter().all(|link| link.contains("NO-CARRIER")) {
         // Nothing fails, so the cluster tries no other node.
@@ -185,11 +185,8 @@ fn test_device(site: Site<'_>, device: &str, kind: &str, is_written: bool) -> Re
     if let Some((tag, name)) = TAGS.iter().find_map(|(prefix, tag)| Some((tag, device.strip_prefix(prefix)?))) {
         let found = ask("findfs", &[&format!("{tag}={}", name.trim_start_matches(['=', ' ']))])?;
         let path = found.stdout.trim();
-        return if found.code == 0 && path.starts_with('/') {
-            test_device(site, path, kind, is_written)
-        } else {
-            Err(missing())
-        };
+        let is_found = found.code == 0 && path.starts_with('/');
+        return if is_found { test_device(site, path, kind, is_written) } else { Err(missing()) };
     }
     if kind == "tmpfs" {
         return Ok(());
@@ -228,7 +225,9 @@ fn test_device(site: Site<'_>, device: &str, kind: &str, is_written: bool) -> Re
 
 /// Tests that a database's user exists. Unless each node has its own copy of the data, the user's ID must be equal on all.
 fn test_owner(site: Site<'_>, rsc: RscId, user: &str, report: &mut NodeReport) -> Result<(), Tested> {
-    let Some(reply) = site.run_tool("id", &["-u", "--", user]) else { return Ok(()) };
+    let reply = site
+        .run_tool("id", &["-u", "--", user])
+        .ok_or_else(|| Tested::skipped("its system user could not be looked up"))?;
     if reply.code != 0 {
         return Err(Tested::broken("its system user does not exist"));
     }

@@ -10,7 +10,7 @@ use crate::{
     },
 };
 use core_cib_model::values::is_true;
-use core_corosync_config::{Section, is_encrypted_by_default, read_sections};
+use core_corosync_config::{Section, is_encrypted_by_default};
 use core_fencer::Coverage;
 use core_types::{CorosyncRelease, paths};
 
@@ -32,7 +32,7 @@ pub(super) fn test(site: Site<'_>, coverage: &Coverage, report: &mut NodeReport)
     if !status.is_guest_or_remote(node) {
         read_corosync(site, report);
         for (name, program, option) in [("Corosync", "corosync", "-v"), ("Pacemaker", "pacemakerd", "--version")] {
-            let text = site.run_tool(program, &[option]).unwrap_or_default().stdout;
+            let text = site.output_of(program, &[option]);
             let version =
                 text.split([' ', '\'', '\n']).find(|word| word.starts_with(|first: char| first.is_ascii_digit()));
             report.facts.extend(version.map(|version| (format!("{name} version"), version.to_owned())));
@@ -40,10 +40,8 @@ pub(super) fn test(site: Site<'_>, coverage: &Coverage, report: &mut NodeReport)
     }
     if status.nodes.has_remote() {
         let path = read_variable(site, &PACEMAKER_SETTINGS, "PCMK_authkey_location");
-        report.facts.insert(
-            "Pacemaker Remote key".to_owned(),
-            describe_key(site, path.as_deref().unwrap_or(paths::REMOTE_KEY)),
-        );
+        let key = describe_key(site, path.as_deref().unwrap_or(paths::REMOTE_KEY));
+        report.facts.insert("Pacemaker Remote key".to_owned(), key);
     }
 
     let name = &status[node].name;
@@ -62,7 +60,7 @@ fn describe_key(site: Site<'_>, path: &str) -> String {
 }
 
 /// Returns a checksum of a `corosync.conf`. Comments, layout, order and what is local by nature make no difference.
-fn fingerprint_settings(mut sections: Vec<Section>) -> String {
+fn fingerprint_settings(mut sections: Vec<Vec<(String, String)>>) -> String {
     let is_local =
         |key: &str| key.starts_with("logging.") || ["totem.nodeid", "totem.interface.bindnetaddr"].contains(&key);
     for settings in &mut sections {
@@ -84,8 +82,8 @@ fn read_corosync_release(site: Site<'_>) -> CorosyncRelease {
 
 fn read_corosync(site: Site<'_>, report: &mut NodeReport) {
     let content = site.host.read(paths::COROSYNC_CONFIG).unwrap_or_default();
-    let sections = match read_sections(paths::COROSYNC_CONFIG, &content) {
-        Ok(sections) => sections,
+    let sections = match Section::parse(paths::COROSYNC_CONFIG, &content) {
+        Ok(file) => file.settings(),
         Err(error) => {
             let text = format!("Corosync would not start again: {error}");
             report.warnings.push(warning("corosync.conf", text, "Correct that line"));
@@ -101,9 +99,8 @@ fn read_corosync(site: Site<'_>, report: &mut NodeReport) {
     let is_default_on = is_encrypted_by_default(read_corosync_release(site), get);
     let has_crypto = get("totem.crypto_hash").map_or(is_default_on, |hash| hash != "none");
     if has_crypto && get("totem.key").is_none() {
-        report
-            .facts
-            .insert("Corosync key".to_owned(), describe_key(site, get("totem.keyfile").unwrap_or(paths::COROSYNC_KEY)));
+        let key = describe_key(site, get("totem.keyfile").unwrap_or(paths::COROSYNC_KEY));
+        report.facts.insert("Corosync key".to_owned(), key);
     }
     if get("quorum.two_node") == Some("1") && get("quorum.wait_for_all") == Some("0") {
         let text =

@@ -12,7 +12,7 @@ use super::{
     warning,
 };
 use crate::{
-    Certainty, NodeReport, Surroundings,
+    Certainty, NodeReport,
     check::timeout_of,
     readiness::{
         dates::LastRun,
@@ -37,7 +37,7 @@ pub(super) fn test(site: Site<'_>, memory: &mut Memory, report: &mut NodeReport)
     for (rsc, _) in candidates(status).into_iter().filter(|(_, nodes)| nodes.contains(&node)) {
         let [start, promotion] = match reason_to_skip(site, rsc) {
             Some(reason) => [reason; 2].map(Tested::skipped),
-            None => test_roles(site, rsc, &absent, memory, report),
+            None => test_roles(rsc, &absent, memory, report),
         };
         report.results.insert(key_of(status, rsc, node, None), start);
         if is_promotable(status, rsc) {
@@ -66,17 +66,12 @@ fn reason_to_skip(site: Site<'_>, rsc: RscId) -> Option<&'static str> {
 }
 
 /// Returns the results for the start of a primitive, and for its promotion. Each defect is in only one of them.
-fn test_roles(
-    site: Site<'_>,
-    rsc: RscId,
-    absent: &Absent<'_>,
-    memory: &mut Memory,
-    report: &mut NodeReport,
-) -> [Tested; 2] {
+fn test_roles(rsc: RscId, absent: &Absent<'_>, memory: &mut Memory, report: &mut NodeReport) -> [Tested; 2] {
+    let site = absent.site;
     let worse = |first: Tested, second: Tested| if second.certainty > first.certainty { second } else { first };
     let own = plugin::test(site, rsc, report);
     let files = files::test(site, rsc, absent).err().unwrap_or(Tested::PASSED);
-    let mut start = test_primitive(site, rsc, absent, memory, report);
+    let mut start = test_primitive(rsc, absent, memory, report);
     if own == Some(Tested::PASSED) && [NO_VALIDATION, NO_UNIT_VALIDATION, CONFINED].contains(&start.reason.as_str()) {
         start = Tested::PASSED;
     }
@@ -111,13 +106,8 @@ fn excuse_if_active(site: Site<'_>, rsc: RscId, tested: Tested, memory: &Memory,
     Tested::untested(format!("it runs, but {}", tested.reason))
 }
 
-fn test_primitive(
-    site: Site<'_>,
-    rsc: RscId,
-    absent: &Absent<'_>,
-    memory: &mut Memory,
-    report: &mut NodeReport,
-) -> Tested {
+fn test_primitive(rsc: RscId, absent: &Absent<'_>, memory: &mut Memory, report: &mut NodeReport) -> Tested {
+    let site = absent.site;
     let definition = site.status.resources.definition(rsc);
     let agent = agent_name(site.status, rsc);
     let class = Class::of(definition.class.as_deref().unwrap_or_default());
@@ -167,7 +157,7 @@ pub(super) fn validate(site: Site<'_>, rsc: RscId, absent: &Absent<'_>) -> Teste
 
     // Agents without a validation answer an unknown action with success or with a usage error.
     // One that cannot even print its metadata is damaged.
-    let description = Surroundings::agent_of(definition).and_then(|key| surroundings.agents.get(&key)?.as_ref());
+    let description = surroundings.description_of(definition);
     let is_offered = description.is_some_and(|own| own.actions.iter().any(|action| action.name == VALIDATE));
     let is_unspecific = [ocf::OK, ocf::UNKNOWN_ERROR, ocf::INVALID_PARAMETER].contains(&reply.code);
     let is_damaged = reply.code != ocf::OK && description == Some(&AgentDescription::default());
@@ -223,12 +213,8 @@ fn test_unit(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut NodeR
     let has_own_root = !get("RootDirectory").is_empty() || !get("RootImage").is_empty();
     let program = get("ExecStart").strip_prefix("{ path=").and_then(|rest| rest.split(" ;").next()).unwrap_or_default();
     if program.starts_with('/') && !has_own_root && site.fails("test", &["-x", program]) {
-        return absent.judge(
-            rsc,
-            Tested::broken(format!("the program {program} of {unit} is not installed")),
-            program,
-            program,
-        );
+        let failure = Tested::broken(format!("the program {program} of {unit} is not installed"));
+        return absent.judge(rsc, failure, program, program);
     }
     Tested::untested(NO_UNIT_VALIDATION)
 }

@@ -66,7 +66,7 @@ impl Supply {
 
 /// The resources that provide something to others, but not on the tested node or not in its sandbox.
 pub(super) struct Absent<'a> {
-    site: Site<'a>,
+    pub(super) site: Site<'a>,
     needs: Graph,
     providers: Vec<(RscId, Supply)>,
 }
@@ -140,7 +140,7 @@ impl<'a> Absent<'a> {
     /// Returns a text with the targets of the links in its paths, since a configuration often links to shared storage.
     fn with_link_targets(&self, text: &str) -> String {
         let arguments: Vec<&str> = ["-m", "--"].into_iter().chain(paths_in(text).take(PATHS_MAX)).collect();
-        format!("{text}\n{}", self.site.run_tool("realpath", &arguments).unwrap_or_default().stdout)
+        format!("{text}\n{}", self.site.output_of("realpath", &arguments))
     }
 
     /// Returns the result for a failed test of `rsc`: `failure`, unless an absent resource can explain it. `complaint` is the

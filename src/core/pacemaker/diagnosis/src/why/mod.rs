@@ -107,12 +107,13 @@ impl Explanation<'_> {
         } else {
             told.extend(absence);
         }
-        let decision = self.decision.as_ref();
-        told.extend(
-            decision.map(|(at, reason)| format!("The scheduler decided to fence it at {}: '{reason}'.", clock(*at))),
-        );
+        if let Some((at, reason)) = &self.decision {
+            told.push(format!("The scheduler decided to fence it at {}: '{reason}'.", clock(*at)));
+        }
 
-        if let Some(first) = told.first_mut().filter(|_| !self.ask.is_empty()) {
+        if !self.ask.is_empty()
+            && let Some(first) = told.first_mut()
+        {
             *first += &format!(" For the cause, ask on {}.", self.ask.join(" or "));
         }
         [told, self.remarks.clone()].concat()
@@ -134,7 +135,7 @@ impl<'a> Inquiry<'a> {
     #[must_use]
     pub fn is_settled(journal: &Journal, name: &str, until: Millis) -> bool {
         let last = journal.account(name, until, None).map(|account| account.interruption);
-        last.is_some_and(|own| own.end.is_some() && own.fall.cause.origin != Origin::Unseen)
+        last.is_some_and(|own| own.end.is_some() && own.loss.cause.origin != Origin::Unseen)
             && journal.last_absence(name, Millis::MAX, None).is_none()
     }
 
@@ -198,7 +199,7 @@ impl<'a> Inquiry<'a> {
         let Some(account) = account else { return explanation.is_complete };
 
         let own = account.interruption;
-        explanation.is_complete |= own.fall.cause.origin != Origin::Unseen;
+        explanation.is_complete |= own.loss.cause.origin != Origin::Unseen;
         if !explanation.is_complete {
             explanation.ask = self.find_witnesses(&(own.at - own.unnoticed().unwrap_or(0)..own.at));
         }
@@ -211,7 +212,7 @@ impl<'a> Inquiry<'a> {
         let Question { name, until, live, inputs, clock, .. } = &self.question;
         let present = self.present.as_ref();
         let replay = self.replay.get_or_init(|| {
-            let awaited = present.zip(live.as_ref()).filter(|_| until.is_none());
+            let awaited = if until.is_none() { present.zip(live.as_ref()) } else { None };
             let awaited = awaited.and_then(|(present, live)| Replay::of_awaited(present, &live.fencing));
             awaited.unwrap_or_else(|| Replay::of(name, self.until, present, inputs))
         });
@@ -220,7 +221,7 @@ impl<'a> Inquiry<'a> {
             account.planned = Some(story);
             Some(account)
         });
-        let others = replay.unexplained_at.map_or_default(|_| self.find_former_dcs());
+        let others = if replay.unexplained_at.is_some() { self.find_former_dcs() } else { Vec::new() };
 
         if let Some(seen) = explanation.accounts.first().map(|own| own.interruption) {
             let earliest = seen.unnoticed().map_or(0, |time| seen.at - time - 1000);
@@ -231,7 +232,9 @@ impl<'a> Inquiry<'a> {
             let unknown =
                 format!("Neither the cluster nor a saved input has a resource {name} or a fenced node of that name");
             return Err(replay.error.clone().unwrap_or(unknown));
-        } else if let Some(at) = replay.unexplained_at.filter(|_| !others.is_empty()) {
+        } else if !others.is_empty()
+            && let Some(at) = replay.unexplained_at
+        {
             let (at, directory) = (clock(at), paths::SCHEDULER_INPUTS);
             explanation.preface.push(format!(
                 "Another node was the DC when {name} last started or stopped, at {at}. Its files are in {directory}."
@@ -249,7 +252,9 @@ impl<'a> Inquiry<'a> {
             ]);
         }
         explanation.remarks.extend(replay.error.iter().map(|error| format!("An input was left out: {error}.")));
-        explanation.remarks.extend(self.tell_journal_limits().filter(|_| explanation.accounts.is_empty()));
+        if self.question.is_journal_current && explanation.accounts.is_empty() {
+            explanation.remarks.extend(self.tell_journal_limits());
+        }
         explanation.is_complete = account.is_some() && others.is_empty();
         explanation.accounts.extend(account);
         explanation.ask = others;
@@ -258,21 +263,16 @@ impl<'a> Inquiry<'a> {
 
     /// Tells the times that a current journal does not cover.
     fn tell_journal_limits(&self) -> Option<String> {
-        let Question { name, journal, is_journal_current, clock, .. } = &self.question;
-        let first = journal.entries().iter().find(|entry| matches!(entry.fact, Fact::Gap(_)));
-        let begin = clock(first.filter(|_| *is_journal_current)?.at);
+        let Question { name, journal, clock, .. } = &self.question;
+        let begin = clock(journal.entries().iter().find(|entry| matches!(entry.fact, Fact::Gap(_)))?.at);
         let gap = journal.entries().iter().rev().find_map(|entry| match entry.fact {
-            Fact::Gap(Some(since)) if since <= self.until => Some(format!(
-                " But this node saw nothing from {} to {}: ask another one about that time.",
-                clock(since),
-                clock(entry.at)
-            )),
+            Fact::Gap(Some(since)) if since <= self.until => Some([since, entry.at].map(clock)),
             _ => None,
         });
-        Some(format!(
-            "The journal begins at {begin}, and has no such interruption of {name}.{}",
-            gap.unwrap_or_default()
-        ))
+        let gap = gap.map_or_default(|[from, to]| {
+            format!(" But this node saw nothing from {from} to {to}: ask another one about that time.")
+        });
+        Some(format!("The journal begins at {begin}, and has no such interruption of {name}.{gap}"))
     }
 
     /// Returns the other cluster nodes that match.

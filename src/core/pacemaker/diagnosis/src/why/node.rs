@@ -43,12 +43,13 @@ impl Inquiry<'_> {
                 explanation.ask = self.find_witnesses(&(own.lost_at.unwrap_or(own.at)..own.last_event_at()));
             }
         } else if mismatch.is_none() {
-            explanation
-                .preface
-                .push(format!("Neither the journal nor the fencing history has a loss or a fencing of {name}."));
+            let text = format!("Neither the journal nor the fencing history has a loss or a fencing of {name}.");
+            explanation.preface.push(text);
         }
 
-        if let Some(reason) = status.filter(|_| until.is_none()).and_then(|own| scheduler_reason(own.clone(), name)) {
+        if until.is_none()
+            && let Some(reason) = status.and_then(|own| scheduler_reason(own.clone(), name))
+        {
             explanation.remarks.push(format!("The scheduler now wants {name} fenced: '{reason}'."));
             explanation.awaits_fencing_of = Some((*name).to_owned());
         } else if let Some(own) = absence.as_ref().filter(|own| !has_cause && own.lost_at.is_none()) {
@@ -64,7 +65,7 @@ impl Inquiry<'_> {
     /// Tells that the node cannot join because its key or its use of encryption differs, if that is so now.
     fn tell_mismatch(&self) -> Option<String> {
         let Question { name, until, live, .. } = &self.question;
-        let live = live.as_ref().filter(|_| until.is_none())?;
+        let (Some(live), None) = (live, until) else { return None };
         let mut faults = live.faults.iter().filter(|own| ["key", "encrypted", "unencrypted"].contains(&&*own.kind));
         let fault = faults.find(|own| [&own.peer, &live.node].iter().any(|node| node.eq_ignore_ascii_case(name)))?;
         Some(format!("{name} is cut off: {}. {}.", fault.text, fault.advice))
@@ -85,11 +86,8 @@ impl Inquiry<'_> {
                 Fact::Node { node, state, .. } if node.eq_ignore_ascii_case(name) => {
                     // The CIB also records a lost node as stopped once it is fenced.
                     if presence.replace(*state) != Some(Presence::Lost) && *state == Presence::Stopped {
-                        found.push(departure(
-                            entry.at,
-                            format!("{name} shut down cleanly at {}.", clock(entry.at)),
-                            None,
-                        ));
+                        let text = format!("{name} shut down cleanly at {}.", clock(entry.at));
+                        found.push(departure(entry.at, text, None));
                     } else if let (Presence::Online, Some(last)) = (state, found.last_mut()) {
                         last.sentences.truncate(1);
                         last.sentences.push(format!("{name} rejoined the cluster at {}.", clock(entry.at)));
@@ -110,10 +108,9 @@ impl Inquiry<'_> {
                         && entry.at.saturating_sub(*begin) >= AFTERMATH
                         && !matches!(presence, Some(Presence::Stopped | Presence::Lost)) =>
                 {
-                    let event = if is_local {
-                        "or its cluster-status service was down"
-                    } else {
-                        "is offline, and may have left in the time"
+                    let event = match is_local {
+                        true => "or its cluster-status service was down",
+                        false => "is offline, and may have left during the time",
                     };
                     let text = format!("{name} {event} from {} to {}.", clock(*begin), clock(entry.at));
                     found.push(departure(*begin, text, Some(self.find_witnesses(&(*begin..entry.at)))));

@@ -7,7 +7,7 @@ use super::SavedInputs;
 use crate::{
     Trigger,
     forecast::input_like,
-    journal::{Cause, Entry, Fact, Fall, Journal, Level, Millis, Place, Present, shorten},
+    journal::{Cause, Entry, Fact, Journal, Level, Millis, Place, Present, RoleLoss, shorten},
     plan,
     trigger::{History, Search},
 };
@@ -171,7 +171,15 @@ fn interrupt(story: &Story, node: &str, trigger: Option<Trigger>, unnoticed: Mil
     let (from, to) = if is_demotion { (Level::Promoted, Level::Started) } else { (Level::Started, Level::Down) };
     let place = Place { resource: story.end().resource.clone(), node: node.to_owned() };
     let cause = Cause::of_story(story, trigger);
-    Fact::Fall(Fall { place, from, to, left: to, unnoticed: Some(unnoticed), is_presumed: unnoticed > 0, cause })
+    Fact::RoleLoss(RoleLoss {
+        place,
+        from,
+        to,
+        left: to,
+        unnoticed: Some(unnoticed),
+        is_presumed: unnoticed > 0,
+        cause,
+    })
 }
 
 /// Returns the failed actions of a resource in the running cluster.
@@ -238,7 +246,8 @@ impl Replay {
             && let Some(node) = plan.end().happening.started_on()
         {
             let place = Place { resource: story.end().resource.clone(), node: node.to_owned() };
-            entries.push(Entry { at, fact: Fact::Rise { place, to: Level::Started, is_found: false, reason: None } });
+            entries
+                .push(Entry { at, fact: Fact::RoleGain { place, to: Level::Started, is_found: false, reason: None } });
         }
 
         entries.sort_by_key(|entry| entry.at);

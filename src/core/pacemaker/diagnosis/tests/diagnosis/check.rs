@@ -45,7 +45,7 @@ fn a_sound_cluster_only_depends_on_its_fence_device() {
     assert_eq!(kinds, ["device-failure", "unverified", "assumption"]);
     assert_eq!(
         found(&check, "device-failure")[0],
-        "If n1 is lost while power does not work, db and web stay down: nothing else can fence n1. The same cause matters if n2 or n3 should fail"
+        "If n1 is lost while power does not work, db and web stay down: nothing else can fence n1. The same problem arises if n2 or n3 fails"
     );
     let loss = &check.outlooks()[0];
     assert_eq!((&loss.fenced[..], loss.changed["web"][0].node.as_str()), (&["n1".to_owned()][..], "n2"));
@@ -57,7 +57,7 @@ fn a_second_level_or_a_watchdog_replaces_a_broken_device() {
                   <fencing-level id='b' target='n1' index='1' devices='power,disk'/><fencing-level id='c' target-pattern='.*' index='2' devices='disk'/></fencing-topology>";
     let devices = Setup::shop().devices + &device("disk", &[("pcmk_host_list", "n1 n2 n3")]);
     let texts = found(&check(&Setup { devices, more: levels.to_owned(), ..Setup::shop() }), "device-failure");
-    assert!(texts.len() == 1 && texts[0].starts_with("If n1 ") && !texts[0].contains("same cause"), "{texts:?}");
+    assert!(texts.len() == 1 && texts[0].starts_with("If n1 ") && !texts[0].contains("same problem"), "{texts:?}");
     let options = vec![("have-watchdog", "true"), ("stonith-watchdog-timeout", "10s")];
     assert!(found(&check(&Setup { options, ..Setup::shop() }), "device-failure").is_empty());
 }
@@ -67,11 +67,8 @@ fn the_constraint_that_keeps_a_service_down_is_named() {
     let rule = "<rsc_location id='only-n1' rsc='db'><rule id='r' score='-INFINITY'><expression id='e' attribute='#uname' operation='ne' value='n1'/></rule></rsc_location>";
     let check = check(&Setup::shop().and(rule));
     assert_eq!(check.survives_any_loss(), Some(false));
-    let reason = "db and web stay down: db cannot start, because location only-n1 keeps it from n2 and n3";
-    assert_eq!(
-        found(&check, "node-loss"),
-        [format!("If n1 is lost, {reason}. The same cause matters if db should fail")]
-    );
+    let reason = "db and web stay down: db cannot start, because location only-n1 keeps it away from n2 and n3";
+    assert_eq!(found(&check, "node-loss"), [format!("If n1 is lost, {reason}. The same problem arises if db fails")]);
     assert_eq!(found(&check, "resource-failure"), [""; 0]);
 }
 
@@ -94,7 +91,7 @@ fn the_votes_decide_about_the_quorum() {
     let setup = Setup { nodes: 2, ..Setup::shop() };
     assert_eq!(check_with(&setup, &with(corosync(2, 1))).survives_any_loss(), Some(true));
     let texts = found(&check_with(&setup, &with(corosync(2, 2))), "node-loss");
-    let reason = "the other nodes have no quorum, and n1 is never fenced. The same cause matters if n2 should fail";
+    let reason = "the other nodes have no quorum, and n1 is never fenced. The same problem arises if n2 fails";
     assert_eq!(texts, [format!("If n1 is lost, db and web stay down: {reason}")]);
     let mut tied = corosync(2, 2);
     tied.votes.tie_breaker = Some("1".to_owned());
@@ -170,7 +167,7 @@ fn what_runs_only_on_a_remote_node_is_lost_with_it() {
     };
     assert_eq!(check(&setup("0")).survives_any_loss(), Some(true));
     let endless = check(&Setup { options: vec![("start-failure-is-fatal", "false")], ..setup("0") });
-    assert!(found(&endless, "node-loss")[0].contains("app stays down: the cluster tries to connect to far for ever"));
+    assert!(found(&endless, "node-loss")[0].contains("app stays down: the cluster tries to connect to far forever"));
     let check = check(&setup("-INFINITY"));
     let texts = found(&check, "node-loss");
     assert!(texts.len() == 1 && texts[0].starts_with("If far is lost, app stays down"), "{texts:?}");
@@ -230,7 +227,7 @@ fn well_known_mistakes_are_found() {
     assert_eq!(kinds, ["no-fencing", "leftover", "no-monitor", "short-timeout", "unverified", "single-link"]);
     assert_eq!(
         found(&check, "short-timeout"),
-        ["Timeouts of blind are below its agent's advice: stop (20 s instead of 120 s)"]
+        ["Timeouts of blind are shorter than its agent recommends: stop (20 s instead of 120 s)"]
     );
 }
 
@@ -348,7 +345,7 @@ fn wrong_options_agents_and_parameters_are_found() {
     let findings = check_with(&Setup { options, resources, ..Setup::shop() }, &surroundings).findings();
     let problems = findings.iter().filter(|finding| finding.severity > Severity::Ok);
     assert_eq!(
-        problems.map(core_diagnosis::Finding::id).collect::<Vec<_>>(),
+        problems.map(|finding| finding.id.clone()).collect::<Vec<_>>(),
         ["no-quorum-policy", "invalid-option:stonith-timeout", "unknown-parameter:web", "unknown-agent:typo"]
     );
 }

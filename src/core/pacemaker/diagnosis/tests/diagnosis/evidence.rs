@@ -2,8 +2,8 @@
 
 use crate::{Setup, after, device, edited, input, transit, verify::fencing};
 use core_diagnosis::journal::{
-    Cause, Entry, Event, Fact, Fall, Finder, Journal, Level, Link, Millis, Observation, Origin, Place, Presence,
-    Reason, Sample, Sentry, Sign, downtime_of_kind, read_agent_runs, scheduler_reason,
+    Cause, CorosyncMonitor, Entry, Event, Fact, Finder, Journal, Level, Link, Millis, Observation, Origin, Place,
+    Presence, Reason, RoleLoss, Sample, Sign, downtime_of_kind, read_agent_runs, scheduler_reason,
 };
 use core_messages::fencer::{HistoryEntry, State};
 use core_scheduler::Events;
@@ -77,16 +77,16 @@ fn bulletins_are_bounded_and_unknown_items_are_skipped() {
 }
 
 #[test]
-fn the_sentry_tells_a_hung_corosync_from_a_paused_host_and_limits_a_flapping_link() {
+fn the_monitor_tells_a_hung_corosync_from_a_paused_host_and_limits_a_flapping_link() {
     let state = |is_up| {
         Some(Sample::State { name: "n1".to_owned(), links: [(("n2".to_owned(), 0), is_up)].into(), pause: None })
     };
-    let mut sentry = Sentry::default();
-    assert_eq!(sentry.tick(state(true), 0), [Sign::Watching("n1".to_owned())]);
-    assert_eq!(sentry.tick(None, 9000), [Sign::HostPaused(9000)]);
-    assert_eq!((10..20).flat_map(|second| sentry.tick(None, second * 1000)).collect::<Vec<_>>(), [Sign::CorosyncHung]);
+    let mut monitor = CorosyncMonitor::default();
+    assert_eq!(monitor.tick(state(true), 0), [Sign::Watching("n1".to_owned())]);
+    assert_eq!(monitor.tick(None, 9000), [Sign::HostPaused(9000)]);
+    assert_eq!((10..20).flat_map(|second| monitor.tick(None, second * 1000)).collect::<Vec<_>>(), [Sign::CorosyncHung]);
 
-    let flaps = (20..3000).flat_map(|second| sentry.tick(state(second % 2 == 0), second * 1000));
+    let flaps = (20..3000).flat_map(|second| monitor.tick(state(second % 2 == 0), second * 1000));
     assert_eq!(flaps.filter(|sign| matches!(sign, Sign::Link { .. })).count(), 200);
 }
 
@@ -173,7 +173,7 @@ fn a_stop_without_quorum_names_the_missing_nodes() {
     assert_eq!(journal.read(file.as_bytes()), None);
 
     let told = journal.account("db", 9, None).expect("an account").tell(&|time| time.to_string());
-    assert_eq!(told[1], "This partition lacked n2 (stopped) and n3 (lost).");
+    assert_eq!(told[1], "This partition was missing n2 (stopped) and n3 (lost).");
 }
 
 fn request(requester: &str, at: Millis) -> Entry {
@@ -254,7 +254,7 @@ fn seen_by(node: &str, at: Millis, sign: Sign) -> Entry {
 
 fn vanished(at: Millis, unnoticed: Option<Millis>) -> Entry {
     let cause = Cause { origin: Origin::Loss, node: Some("n1".to_owned()), chain: Vec::new(), trigger: None };
-    let fall = Fall {
+    let loss = RoleLoss {
         place: db_on("n1"),
         from: Level::Started,
         to: Level::Down,
@@ -263,11 +263,11 @@ fn vanished(at: Millis, unnoticed: Option<Millis>) -> Entry {
         is_presumed: true,
         cause,
     };
-    Entry { at, fact: Fact::Fall(fall) }
+    Entry { at, fact: Fact::RoleLoss(loss) }
 }
 
 fn recovered(at: Millis, is_found: bool) -> Entry {
-    Entry { at, fact: Fact::Rise { place: db_on("n2"), to: Level::Started, is_found, reason: None } }
+    Entry { at, fact: Fact::RoleGain { place: db_on("n2"), to: Level::Started, is_found, reason: None } }
 }
 
 fn headline(journal: &Journal) -> Option<String> {
@@ -336,11 +336,11 @@ fn failed(resource: &str, at: Millis) -> [Entry; 2] {
 
 /// Returns the fall of a resource on n3 that the failure of `first` has caused.
 fn followed(resource: &str, first: &str, at: Millis) -> Entry {
-    let Fact::Fall(fall) = vanished(at, Some(0)).fact else { unreachable!() };
+    let Fact::RoleLoss(loss) = vanished(at, Some(0)).fact else { unreachable!() };
     let chain = vec![Link { resource: first.to_owned(), reason: "it failed".to_owned() }];
     let cause = Cause { origin: Origin::Failure, node: Some("n3".to_owned()), chain, trigger: None };
     let place = Place { resource: resource.to_owned(), node: "n3".to_owned() };
-    Entry { at, fact: Fact::Fall(Fall { place, cause, is_presumed: false, ..fall }) }
+    Entry { at, fact: Fact::RoleLoss(RoleLoss { place, cause, is_presumed: false, ..loss }) }
 }
 
 #[test]
@@ -391,9 +391,9 @@ fn a_boot_with_a_slow_clock_leaves_earlier_entries_alone_once_it_is_corrected() 
 
 #[test]
 fn a_rebooted_node_takes_its_fencing_from_the_history() {
-    let Fact::Fall(fall) = vanished(0, Some(100_000)).fact else { unreachable!() };
-    let unseen = Fall { cause: Cause { origin: Origin::Unseen, ..fall.cause.clone() }, ..fall };
-    let boot = [Fact::Gap(Some(100_000)), Fact::Fall(unseen)].map(|fact| Entry { at: 200_000, fact });
+    let Fact::RoleLoss(loss) = vanished(0, Some(100_000)).fact else { unreachable!() };
+    let unseen = RoleLoss { cause: Cause { origin: Origin::Unseen, ..loss.cause.clone() }, ..loss };
+    let boot = [Fact::Gap(Some(100_000)), Fact::RoleLoss(unseen)].map(|fact| Entry { at: 200_000, fact });
     let seen =
         [Sign::Watching("n1".to_owned()).noticed_at(0)].into_iter().chain(boot).chain([recovered(200_000, true)]);
     let missed = journal_of(seen.clone()).missed_fencings(&[fencing("n1", State::Done, 110, "n2")]);

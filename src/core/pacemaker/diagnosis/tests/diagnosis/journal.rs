@@ -51,7 +51,7 @@ fn an_ended_outage_is_told_from_its_results() {
         why(&journal_at(Millis::MAX), None),
         [
             "db was down for 90 s to 98 s, as noticed at 100: n1 was lost.",
-            "n1 was fenced at 160, as stonith_admin had asked, after that had failed \
+            "n1 was fenced at 160 at the request of stonith_admin, after fencing had failed \
              2 times. db started on n2 at 190."
         ]
     );
@@ -103,7 +103,7 @@ fn a_start_after_a_fencing_ends_an_outage_even_if_the_cib_lacks_the_fencing() {
     recorder.handle_cib(with_result(&stopped, "db_start_0@n2=0"), moment);
 
     recorder.take_entries().into_iter().for_each(|entry| journal.add(entry));
-    let outage = journal.interruptions().into_iter().find(|own| own.fall.place.resource == "db").expect("an outage");
-    assert_eq!((outage.fall.cause.origin, outage.fall.cause.node.as_deref()), (Origin::Loss, Some("n1")));
+    let outage = journal.interruptions().into_iter().find(|own| own.loss.place.resource == "db").expect("an outage");
+    assert_eq!((outage.loss.cause.origin, outage.loss.cause.node.as_deref()), (Origin::Loss, Some("n1")));
     assert!(outage.end.is_some());
 }

@@ -1,7 +1,7 @@
 //! Plants one mistake at a time in a sound configuration.
 
 use crate::{Setup, check::check_cib, device, location, meta, parse, with_agent};
-use core_diagnosis::{Finding, Severity, Surroundings};
+use core_diagnosis::{Severity, Surroundings};
 use core_xml::Form;
 
 fn sound() -> String {
@@ -45,7 +45,12 @@ fn problems(cib: &str) -> Vec<String> {
     let agents = agents.map(|(name, description)| ((String::new(), name.to_owned()), description)).into();
     let check = check_cib(&parse(cib), &Surroundings { agents, ..Surroundings::default() });
     assert_eq!(check.survives_any_loss(), Some(check.severity() < Severity::Critical));
-    check.findings().iter().filter(|finding| finding.severity > Severity::Ok).map(Finding::id).collect()
+    check
+        .findings()
+        .iter()
+        .filter(|finding| finding.severity > Severity::Ok)
+        .map(|finding| finding.id.clone())
+        .collect()
 }
 
 #[test]

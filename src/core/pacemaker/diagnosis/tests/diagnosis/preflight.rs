@@ -28,7 +28,10 @@ fn a_difference_is_told_once_and_without_values() {
         let mut replay = Replay::default();
         replay.compare("a", &input(cib.clone()), &upstream);
         replay.compare("b", &input(cib.clone()), &upstream);
-        replay.findings().map(|finding| format!("{}: {}", finding.severity.name(), finding.text)).collect::<String>()
+        replay
+            .findings()
+            .map(|finding| format!("{}: {}", core_diagnosis::word(finding.severity), finding.text))
+            .collect::<String>()
     };
 
     assert_eq!(replay(cib.clone()), "");
@@ -86,7 +89,7 @@ fn overridden_parameters_and_unknown_classes_are_found() {
     let findings = start::judge_configuration(&status, &Surroundings { agents, ..Surroundings::default() });
 
     assert_eq!(
-        findings.iter().map(core_diagnosis::Finding::id).collect::<Vec<_>>(),
+        findings.iter().map(|finding| finding.id.clone()).collect::<Vec<_>>(),
         ["fence-parameter:power", "agent-class:db"]
     );
 }
@@ -136,7 +139,7 @@ fn the_host_list_of_a_banned_watchdog_is_found() {
         let setup = Setup { devices, options: vec![("stonith-watchdog-timeout", "10s")], ..Setup::shop() };
         let status = Status::read(input(setup.and(&crate::location("l", "watchdog", "n3", score)).cib()));
         let findings = start::judge_configuration(&status, &Surroundings::default());
-        findings.iter().map(core_diagnosis::Finding::id).collect::<Vec<_>>()
+        findings.iter().map(|finding| finding.id.clone()).collect::<Vec<_>>()
     };
 
     assert_eq!(ids("-INFINITY"), ["fence-parameter:watchdog"]);

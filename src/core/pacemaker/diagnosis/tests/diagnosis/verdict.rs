@@ -152,7 +152,7 @@ fn a_disabled_fence_device_is_one_warning() {
     let verdict = with_check(&setup.running(), 3);
 
     assert_eq!(verdict.severity(), Severity::Warning);
-    let end = "(power is disabled). The same cause matters if n2 or n3 should fail. Note: only this node's links";
+    let end = "(power is disabled). The same problem arises if n2 or n3 fails. Note: only this node's links";
     assert!(verdict.summary().contains(end), "{verdict:?}");
 }
 

@@ -49,6 +49,9 @@ impl Host for Scripted<'_> {
         let place = query.sandbox.as_ref().map_or(host.to_owned(), |visible| format!("in {visible:?}"));
         let call = format!("{} {} {given} {place}", query.program, query.arguments.join(" "));
         let (code, text) = self.answer(&call).unwrap_or((0, usual));
+        if text == "hanging" {
+            return Err(NoReply::Timeout);
+        }
         Ok(Reply { code, stdout: text.to_owned(), stderr: text.to_owned(), was_refused: false })
     }
 
@@ -132,7 +135,7 @@ impl Hosts {
         let (status, calls) = (Status::read(input(cib)), RefCell::default());
         let past = Status::read(input(self.past.as_ref().unwrap_or(cib)));
         let describe = |agent: &str| (("test".to_owned(), agent.to_owned()), AgentDescription::parse(METADATA).ok());
-        let agents = ["Agent", "IPaddr2", "apache"].map(describe).into();
+        let agents = ["Agent", "IPaddr2", "apache", "mysql", "nginx"].map(describe).into();
         let sbd = Some(Sbd { watchdog_timeout: None, devices: vec![("/dev/a".to_owned(), Some([5, 10]))] });
         let mut surroundings = Surroundings {
             agents,
@@ -421,6 +424,38 @@ fn on_standby(agent: &str, parameters: &[(&str, &str)], rules: &[Rule<'_>]) -> c
     let resources = with_agent("app", agent, parameters);
     let setup = Setup { resources, constraints: location("home", "app", "n1", "9"), ..shop_with(&[]) };
     check(&setup, rules).readiness().of("app", "n2").expect("a candidate").certainty
+}
+
+#[test]
+fn a_test_whose_tool_hangs_has_not_passed() {
+    for (agent, tool) in [("mysql", "id -u"), ("nginx", "nginx -T")] {
+        assert_eq!(on_standby(agent, &[], &[]), NoDefect, "{agent}");
+        assert_eq!(on_standby(agent, &[], &[(&[tool], 0, "hanging")]), NotTested, "{agent}");
+    }
+}
+
+#[test]
+fn a_defect_stands_against_a_move_even_if_a_parameter_is_hidden() {
+    let resources = with_agent("app", "Agent", &[("port", "80")]);
+    let cib = Setup { resources, constraints: location("home", "app", "n1", "9"), ..shop_with(&[]) }.running();
+    let reports = verify_all(&cib, &[(&["n2:", "validate-all"], 5, "no key")]).0.reports;
+    let against = |cib: &Document, node| {
+        let moved = edited(cib, " node=\"n1", &format!(" node=\"{node}"));
+        core_diagnosis::find_known_defects(&input(cib), moved, reports.clone()).concat()
+    };
+    assert!(against(&cib, "n2").starts_with("app cannot start on n2"));
+
+    let mut filtered = cib.clone();
+    filtered.remove(cib.with_id("app-instance_attributes-port")[0]);
+    assert_eq!(against(&filtered, "n2"), "n2 was not ready for app when verify last tested it");
+    assert_eq!(against(&filtered, "n3"), "");
+}
+
+#[test]
+fn the_check_says_that_an_agent_has_returned_no_metadata() {
+    let agents = [(("test".to_owned(), "Agent".to_owned()), Some(AgentDescription::default()))].into();
+    let check = check_cib(&Setup::shop().cib(), &Surroundings { agents, ..Surroundings::default() });
+    assert!(check.findings().iter().any(|finding| finding.id == "no-metadata:db"));
 }
 
 #[test]

@@ -69,12 +69,12 @@ fn a_story_begins_with_its_first_cause() {
     assert_eq!(
         told("web", None, &inputs, None),
         "web moved from n1 to n2 at 5. It began with db: its monitor failed on n1 for the third time (migration-threshold=3): \
-         'Simulated action result'. web followed: it belonged with db (colocation web-with-db)."
+         'Simulated action result'. This affected web, because it was colocated with db (colocation web-with-db)."
     );
     assert_eq!(
         told("web", Some(2), &inputs, None),
         "web restarted on n1 at 1. It began with db: its monitor failed on n1: 'Simulated action result'. \
-         web followed: it depended on db (order db-first)."
+         This affected web, because it depended on db (order db-first)."
     );
     assert!(told("db", Some(0), &inputs, None).starts_with("db neither stops nor moves"));
 }
@@ -85,7 +85,7 @@ fn a_move_that_takes_two_transitions_has_the_later_reason() {
     let stopped = with_result(&with_result(&failed, "web_stop_0@n1=0"), "db_stop_0@n1=0");
     let banned = reconfigured(&stopped, &Setup::shop().and(&location("away", "db", "n1", "-INFINITY")));
     let inputs = [&failed, &banned, &transit(&banned)];
-    assert_eq!(told("db", None, &inputs, None), "db moved from n1 to n2 at 0: location away kept it from n1.");
+    assert_eq!(told("db", None, &inputs, None), "db moved from n1 to n2 at 0: location away kept it away from n1.");
     assert!(
         told("web", None, &inputs, None).starts_with("web moved from n1 to n2 at 0. It began with db: location away")
     );
@@ -136,7 +136,7 @@ fn a_rule_names_its_attributes() {
     let changed = reconfigured(&Setup::shop().running(), &Setup::shop().and(rule));
     assert_eq!(
         story(&changed, "db"),
-        "db moves from n1 to n2, because location online keeps it from n1, where pingd is not set."
+        "db moves from n1 to n2, because location online keeps it away from n1, where pingd is not set."
     );
 }
 
@@ -223,7 +223,7 @@ fn a_wrong_key_or_cipher_comes_before_all_events() {
 
 /// Returns the trigger of a resource's interruption in the second of two inputs.
 fn trigger(name: &str, before: &Document, after: &Document) -> String {
-    let trigger = |found: Explanation<'_>| found.accounts[0].interruption.fall.cause.trigger.clone();
+    let trigger = |found: Explanation<'_>| found.accounts[0].interruption.loss.cause.trigger.clone();
     explain((name, None), (Journal::default(), &[before, after]), None, trigger).0.expect("a trigger").to_string()
 }
 

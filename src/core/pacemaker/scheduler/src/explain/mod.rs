@@ -163,9 +163,8 @@ impl Trace {
     /// Attributes to `cause` how the scores of a resource and of everything inside it changed since the last call.
     pub(crate) fn record(&mut self, status: &Status, rsc: RscId, cause: &Cause) {
         if self.settings.explain {
-            status
-                .resources
-                .visit_tree(rsc, &mut |rsc| self.tables[rsc.index()].update(status, &status[rsc].allowed, cause));
+            let mut update = |rsc: RscId| self.tables[rsc.index()].update(status, &status[rsc].allowed, cause);
+            status.resources.visit_tree(rsc, &mut update);
         }
     }
 
@@ -209,11 +208,8 @@ impl Trace {
 
     pub(crate) fn show_promotion_score(&mut self, status: &Status, rsc: RscId, score: i32) {
         if self.settings.show_scores {
-            self.details.push(PlacementDetail::PromotionScore {
-                rsc,
-                node: status.resources.assigned_node(rsc),
-                score,
-            });
+            let node = status.resources.assigned_node(rsc);
+            self.details.push(PlacementDetail::PromotionScore { rsc, node, score });
         }
     }
 

@@ -295,10 +295,9 @@ impl Explainer<'_> {
         let bans = locations.filter_map(|location| {
             let banned = location.nodes.iter().filter(|(_, score)| *score <= -INFINITY);
             let nodes: Vec<NodeIndex> = banned.map(|(node, _)| *node).collect();
-            let constraint = self.location_id(&location.id).filter(|_| !nodes.is_empty())?;
-            Some(Ban { constraint, rsc: location.rsc, role: location.role, nodes })
+            Some(Ban { constraint: self.location_id(&location.id)?, rsc: location.rsc, role: location.role, nodes })
         });
-        bans.collect()
+        bans.filter(|ban| !ban.nodes.is_empty()).collect()
     }
 
     /// Returns why an action is required: its recorded reason, or else one that is derived from its task and the

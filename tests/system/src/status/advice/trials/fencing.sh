@@ -55,11 +55,11 @@ fail_by_hand() {
 
 on_n2_a_test_has_failed() {
   fail_by_hand
-  follow 'To only dismiss this warning, run: ' 'stonith_admin --cleanup --history *' cluster-status
+  follow 'To dismiss this warning, run: ' 'stonith_admin --cleanup --history *' cluster-status
   not says 'Fencing of' cluster-status
 
   fail_by_hand
-  follow 'Once it may go down, run: ' 'stonith_admin --reboot *' cluster-status check
+  follow 'When that is acceptable, run: ' 'stonith_admin --reboot *' cluster-status check
   not says '^! Fencing.*failed' cluster-status
   not says 'last fencing failed' cluster-status check
   eventually runs_here db

@@ -6,7 +6,7 @@ on_n1_nothing_was_tested() {
   configure 'primitive job ocf:heartbeat:anything params binfile=/run/program op monitor interval=60' 'location job-n1 job 100: n1'
 
   says 'not tested on n1' cluster-status check
-  follow 'Run there as root: ' 'cluster-status verify' cluster-status check || [ $? -lt 3 ]
+  follow 'On each of them, run as root: ' 'cluster-status verify' cluster-status check || [ $? -lt 3 ]
   not says 'not tested on n1' cluster-status check
 }
 

@@ -7,6 +7,7 @@ use super::{
     fencing::{configured_devices, manual_client, name_requester},
     incident::within,
 };
+use crate::unique;
 use core_messages::fencer::{HistoryEntry, State};
 use core_status::Input;
 use std::collections::BTreeMap;
@@ -23,9 +24,11 @@ const PENDING_MAX: Millis = 300_000;
 const PAUSE_MAX: Millis = 3_600_000;
 
 /// Why a node left the cluster. If the evidence supports several reasons, the first one is the cause of the others.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Reason {
     /// The scheduler had it fenced although it was not lost, for example after a failed stop.
+    #[serde(rename = "scheduled")]
     Condemned,
     /// A user or another program had it fenced.
     Requested,
@@ -43,24 +46,6 @@ pub enum Reason {
     Halted,
     /// The evidence does not tell.
     Unknown,
-}
-
-impl Reason {
-    /// Returns the name for programs.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        match self {
-            Reason::Condemned => "scheduled",
-            Reason::Requested => "requested",
-            Reason::Paused => "paused",
-            Reason::CorosyncStalled => "corosync_stalled",
-            Reason::Network => "network",
-            Reason::CorosyncExited => "corosync_exited",
-            Reason::PacemakerExited => "pacemaker_exited",
-            Reason::Halted => "halted",
-            Reason::Unknown => "unknown",
-        }
-    }
 }
 
 /// An attempt to fence a node.
@@ -110,6 +95,11 @@ pub struct Absence<'a> {
 }
 
 impl<'a> Absence<'a> {
+    /// Returns the absence of a node at a time.
+    pub(super) fn find<'b>(all: &'b [Absence<'a>], node: &str, at: Millis) -> Option<&'b Absence<'a>> {
+        all.iter().rfind(|own| own.node == node && own.covers(at))
+    }
+
     /// Returns the attempt that fenced the node.
     #[must_use]
     pub fn fencing(&self) -> Option<&Attempt> {
@@ -122,14 +112,10 @@ impl<'a> Absence<'a> {
     /// Returns the devices that have fenced the node according to the delegate's log, or else the only one that can have.
     #[must_use]
     pub fn devices(&self) -> Vec<&str> {
-        let mut logged: Vec<&str> = Vec::new();
-        for own in &self.evidence {
-            if let Sign::FenceAgent { device, error: None, .. } = &own.sign
-                && !logged.contains(&device.as_str())
-            {
-                logged.push(device);
-            }
-        }
+        let logged = unique(self.evidence.iter().filter_map(|own| match &own.sign {
+            Sign::FenceAgent { device, error: None, .. } => Some(device.as_str()),
+            _ => None,
+        }));
         match self.fencing().map(|attempt| &attempt.execution.devices[..]) {
             Some([only]) if logged.is_empty() => vec![only],
             _ => logged,
@@ -361,9 +347,11 @@ impl<'a> Roll<'a> {
                 let attempt = Attempt { at, failure: failure.clone(), client: client.clone(), execution };
 
                 // An attempt that fails after the node's return does not make it absent again.
-                let returned_at = self.reopen(node, at).filter(|_| failure.is_some());
+                let returned_at = self.reopen(node, at);
                 self.absence(node, at).attempts.push(attempt);
-                returned_at.into_iter().for_each(|time| self.join(node, time));
+                if let (Some(time), Some(_)) = (returned_at, failure) {
+                    self.join(node, time);
+                }
             }
             Fact::Gap(_) => local.into_iter().for_each(|node| self.join(node, at)),
             Fact::Observation(Observation { node: None, sign, .. }) => match sign {
@@ -392,7 +380,7 @@ impl Journal {
 
         for Attempt { execution, .. } in last.attempts.iter_mut().filter(|attempt| attempt.failure.is_none()) {
             if let Some((input, _)) = live
-                && let Some(delegate) = execution.delegate.as_ref().filter(|_| execution.devices.is_empty())
+                && let (Some(delegate), []) = (&execution.delegate, &execution.devices[..])
             {
                 execution.devices = configured_devices(input, node, delegate);
             }

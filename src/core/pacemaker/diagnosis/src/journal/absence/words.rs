@@ -15,30 +15,23 @@ impl Absence<'_> {
     pub fn describe_cause(&self) -> Option<String> {
         let (reason, proof) = self.weigh();
         let node = &self.node;
+        let requester = || Some(self.attempts.iter().find(|own| own.client.is_some())?.requester());
+        let only = |what: &str| format!("{what} on {node} while the host kept running");
         Some(match (reason, proof.map(|own| &own.sign)) {
             (_, Some(Sign::Condemned { reason, .. })) => reason.clone(),
             (_, Some(Sign::FenceRequest { requester, .. })) => format!("{requester} requested the fencing of {node}"),
-            (Reason::Requested, _) => format!(
-                "{} requested the fencing of {node}",
-                self.attempts.iter().find(|own| own.client.is_some())?.requester()
-            ),
+            (Reason::Requested, _) => format!("{} requested the fencing of {node}", requester()?),
             (_, Some(Sign::HostPaused(time))) => format!("{node} was frozen for {}", format_duration(*time)),
             (_, Some(Sign::CorosyncPaused(time))) => {
                 format!("Corosync on {node} was not scheduled for {}", format_duration(*time))
             }
-            (Reason::CorosyncStalled, _) => format!("Corosync hung on {node} while the host kept running"),
+            (Reason::CorosyncStalled, _) => only("Corosync hung"),
             (Reason::Network, _) => format!("{node} kept running but was cut off from the cluster network"),
-            (Reason::CorosyncExited, _) => {
-                format!("Corosync crashed or was killed on {node} while the host kept running")
-            }
-            (Reason::PacemakerExited, _) => {
-                format!("Pacemaker crashed or was killed on {node} while the host kept running")
-            }
-            (Reason::Halted, _) => {
-                format!(
-                    "{node} stopped without warning, as after a power loss, a reset, a kernel crash or a lasting freeze"
-                )
-            }
+            (Reason::CorosyncExited, _) => only("Corosync crashed or was killed"),
+            (Reason::PacemakerExited, _) => only("Pacemaker crashed or was killed"),
+            (Reason::Halted, _) => format!(
+                "{node} stopped without warning, as after a power loss, a reset, a kernel crash or a lasting freeze"
+            ),
             _ => return None,
         })
     }
@@ -48,16 +41,16 @@ impl Absence<'_> {
     pub fn tell(&self, clock: &dyn Fn(Millis) -> String) -> Vec<String> {
         let node = &self.node;
         let is_deliberate = matches!(self.reason(), Reason::Condemned | Reason::Requested);
-        let event =
-            match (self.lost_at.filter(|_| !is_deliberate).map(clock), self.fencing().map(|done| clock(done.at))) {
-                (Some(lost), Some(fenced)) => format!("{node} was lost at {lost} and fenced at {fenced}"),
-                (Some(lost), None) if self.returned_at.is_some() => {
-                    format!("{node} was lost at {lost}, and was not fenced")
-                }
-                (Some(lost), None) => format!("{node} was lost at {lost}, and has not been fenced"),
-                (None, Some(fenced)) => format!("{node} was fenced at {fenced}"),
-                (None, None) => format!("{node} was to be fenced at {}, but no attempt has succeeded", clock(self.at)),
-            };
+        let lost = if is_deliberate { None } else { self.lost_at.map(clock) };
+        let event = match (lost, self.fencing().map(|done| clock(done.at))) {
+            (Some(lost), Some(fenced)) => format!("{node} was lost at {lost} and fenced at {fenced}"),
+            (Some(lost), None) if self.returned_at.is_some() => {
+                format!("{node} was lost at {lost}, and was not fenced")
+            }
+            (Some(lost), None) => format!("{node} was lost at {lost}, and has not been fenced"),
+            (None, Some(fenced)) => format!("{node} was fenced at {fenced}"),
+            (None, None) => format!("{node} was to be fenced at {}, but no attempt has succeeded", clock(self.at)),
+        };
 
         let mut paragraphs = vec![format!("{event}. {}", self.tell_cause())];
         if !is_deliberate && let Some(reason) = self.attempts.iter().find_map(|own| own.execution.reason.as_ref()) {
@@ -121,13 +114,8 @@ impl Absence<'_> {
         let failed: Vec<&Attempt> = self.attempts.iter().take_while(|attempt| attempt.failure.is_some()).collect();
         let last = failed.last()?;
         let delegate = last.execution.delegate.as_ref().map_or_default(|node| format!(" on {node}"));
-        Some(format!(
-            "Fencing failed {}, last at {}{delegate} for {}: '{}'.",
-            times(failed.len()),
-            clock(last.at),
-            last.requester(),
-            last.failure.as_ref()?
-        ))
+        let (count, at, error) = (times(failed.len()), clock(last.at), last.failure.as_ref()?);
+        Some(format!("Fencing failed {count}, last at {at}{delegate} for {}: '{error}'.", last.requester()))
     }
 
     /// Tells the last error of each fence device.

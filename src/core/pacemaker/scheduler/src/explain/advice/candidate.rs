@@ -4,7 +4,7 @@ use super::{ChangeKind, ProposedChange};
 use crate::{Colocations, explain::Explainer};
 use core_cib_model::{
     meta,
-    status::names,
+    status::{NodeState, names},
     values::{INFINITY, format_score},
 };
 use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE};
@@ -96,26 +96,24 @@ impl<'a> Survey<'a> {
     /// Adds candidates for each of `parts`: a stopped `target-role`, failures on the node, and stickiness on other
     /// nodes.
     fn add_state_candidates(&self, parts: &[RscId], node: NodeIndex, candidates: &mut Vec<Candidate>) {
-        let candidate =
-            |kind, id: &str, old, limit| Candidate { old, limit, ..Candidate::new(kind, id.to_owned(), None) };
         for part in parts.iter().copied() {
-            let id = self.status.resources.definition(part).id.clone();
-            let is_new = |kind| !candidates.iter().any(|known| known.kind == kind && known.id == id);
-            let (is_new_failure, is_new_role) = (is_new(ChangeKind::CleanUp), is_new(ChangeKind::Enable));
-            let is_new_stickiness = is_new(ChangeKind::SetStickiness);
+            let id = &self.status.resources.definition(part).id;
+            let mut add = |kind, old| {
+                if !candidates.iter().any(|known| known.kind == kind && known.id == *id) {
+                    candidates.push(Candidate { old, ..Candidate::new(kind, id.clone(), None) });
+                }
+            };
+
             let resource = &self.status[part];
-            let stickiness = resource.stickiness;
             let is_elsewhere = !resource.running_on.is_empty() && !resource.running_on.contains(&node);
-            let is_primitive = resource.is_primitive();
-            let is_stopped = self.status.resources.meta(part, meta::TARGET_ROLE) == Some(Role::Stopped);
-            if is_new_role && is_stopped {
-                candidates.push(candidate(ChangeKind::Enable, &id, 0, 0));
+            if self.status.resources.meta(part, meta::TARGET_ROLE) == Some(Role::Stopped) {
+                add(ChangeKind::Enable, 0);
             }
-            if is_primitive && is_new_failure && self.status.recorded_failures(node, part).count > 0 {
-                candidates.push(candidate(ChangeKind::CleanUp, &id, 0, 0));
+            if resource.is_primitive() && self.status.recorded_failures(node, part).count > 0 {
+                add(ChangeKind::CleanUp, 0);
             }
-            if is_primitive && is_new_stickiness && is_elsewhere && stickiness > 0 {
-                candidates.push(candidate(ChangeKind::SetStickiness, &id, stickiness, 0));
+            if resource.is_primitive() && is_elsewhere && resource.stickiness > 0 {
+                add(ChangeKind::SetStickiness, resource.stickiness);
             }
         }
     }
@@ -143,7 +141,10 @@ impl<'a> Survey<'a> {
         for colocation in self.colocations.configured() {
             let is_related = |end| related.contains(&self.status.resources.top_level(end));
             let id = colocation.source.and_then(|element| self.status.input.cib.id(element));
-            if let Some(id) = id.filter(|_| is_related(colocation.dependent) && is_related(colocation.primary)) {
+            if is_related(colocation.dependent)
+                && is_related(colocation.primary)
+                && let Some(id) = id
+            {
                 self.add_constraint_candidate(id, colocation.score, 0, candidates);
             }
         }
@@ -165,15 +166,12 @@ impl<'a> Survey<'a> {
     /// Adds a candidate for each utilization attribute that the top-level resource of `rsc` uses. Its limit is enough
     /// capacity for all resources.
     fn add_capacity_candidates(&self, rsc: RscId, node: NodeIndex, candidates: &mut Vec<Candidate>) {
-        let capacity = self.status.input.section("nodes").and_then(|nodes| {
-            let cib = &self.status.input.cib;
-            cib.elements(nodes).find(|element| cib.id(*element) == Some(&self.status[node].id))
-        });
-        let needed =
-            |rsc: &RscId| self.status.resources.definition(*rsc).utilization.keys().cloned().collect::<Vec<String>>();
-        let kinds: BTreeSet<String> =
-            self.status.resources.tree(self.status.resources.top_level(rsc)).iter().flat_map(needed).collect();
         let status = self.status;
+        let cib = &status.input.cib;
+        let capacity = cib.with_id(&status[node].id).iter().copied().find(|element| cib.is_named(*element, "node"));
+        let parts = status.resources.tree(status.resources.top_level(rsc));
+        let kinds: BTreeSet<String> =
+            parts.iter().flat_map(|part| status.resources.definition(*part).utilization.keys().cloned()).collect();
         for id in kinds {
             let old = status[node].utilization.get(&id).copied().unwrap_or(0);
             let all: i32 = status.resources.ids().fold(0, |sum, rsc| {
@@ -222,11 +220,9 @@ impl Candidate {
             (ChangeKind::SetScore, Some(element)) => cib.set_attribute(element, "score", &score),
             (ChangeKind::AddLocation, _) => {
                 let Some(section) = configuration_section(cib, "constraints") else { return };
-                let constraint = cib.append_element(section, "rsc_location");
                 let id = format!("location-{}-{node}-proposed", self.id);
-                for (name, value) in [("id", id.as_str()), ("rsc", &self.id), ("node", node), ("score", &score)] {
-                    cib.set_attribute(constraint, name, value);
-                }
+                let attributes = [("id", id.as_str()), ("rsc", &self.id), ("node", node), ("score", &score)];
+                cib.append_element_with(section, "rsc_location", attributes);
             }
             (ChangeKind::SetStickiness, _) => set_meta(cib, &self.id, "resource-stickiness", &score),
             (ChangeKind::Enable, _) => set_meta(cib, &self.id, "target-role", "Started"),
@@ -260,21 +256,15 @@ fn set_nvpair(cib: &mut Document, element: Element, kind: &str, name: &str, valu
     let known: Vec<Element> = pairs.filter(|pair| cib.attribute(*pair, "name") == Some(name)).collect();
     if known.is_empty() {
         let id = format!("{}-{kind}-proposed", cib.id(element).unwrap_or_default());
-        let set = cib.append_element(element, kind);
-        cib.set_attribute(set, "id", &id);
-        let pair = cib.append_element(set, "nvpair");
-        for (name, value) in [("id", format!("{id}-{name}").as_str()), ("name", name), ("value", value)] {
-            cib.set_attribute(pair, name, value);
-        }
+        let set = cib.append_element_with(element, kind, [("id", id.as_str())]);
+        cib.append_element_with(set, "nvpair", [("id", &*format!("{id}-{name}")), ("name", name), ("value", value)]);
     }
     known.into_iter().for_each(|pair| cib.set_attribute(pair, "value", value));
 }
 
 /// Removes the failures of a resource on a node and its history there, as `crm_resource --cleanup` does.
 fn clean_up(cib: &mut Document, rsc: &str, node: &str) {
-    let Some(status) = cib.child(cib.root(), Some("status")) else { return };
-    let state = cib.elements(status).find(|state| cib.attribute(*state, names::UNAME) == Some(node));
-    let Some(state) = state else { return };
+    let Some(state) = NodeState::find(cib, node).map(NodeState::element) else { return };
     let is_meant = |name: &str| without_instance(name) == rsc || name == rsc;
     let is_failure = |name: &str| {
         let recorded = [FAIL_COUNT, LAST_FAILURE].into_iter().find_map(|start| name.strip_prefix(start));

@@ -241,12 +241,6 @@ impl Search<'_> {
         let settings = Settings { explain: false, show_scores: false, show_utilization: false, ..self.settings };
         is_placed(schedule(status, settings).status(), &self.id, &self.node)
     }
-
-    /// Returns the changes for these values, with the CIB that results from them.
-    fn advice(&self, values: &Values) -> Advice {
-        let changes = values.iter().map(|(index, value)| self.candidates[*index].proposal(*value)).collect();
-        Advice { node: self.node.clone(), changes, cib: self.changed_cib(values) }
-    }
 }
 
 impl ProposedChange {
@@ -319,13 +313,15 @@ pub(crate) fn advise(explainer: Explainer<'_>, rsc: RscId, node: &str) -> Result
     }
     let candidates = Survey::new(explainer).candidates(rsc, target);
     let mut search = Search { input: &input, settings: explainer.draft.settings(), id, node, candidates, runs: 0 };
-    match search.run() {
-        Some(values) => Ok(search.advice(&values)),
-        None => {
-            let (rsc_id, node) = (search.id, search.node);
-            Err(Obstacle::Nothing { rsc: rsc_id, node, cause: describe_ban(explainer, rsc, target) })
-        }
-    }
+    let Some(values) = search.run() else {
+        return Err(Obstacle::Nothing {
+            rsc: search.id,
+            node: search.node,
+            cause: describe_ban(explainer, rsc, target),
+        });
+    };
+    let changes = values.iter().map(|(index, value)| search.candidates[*index].proposal(*value)).collect();
+    Ok(Advice { changes, cib: search.changed_cib(&values), node: search.node })
 }
 
 /// Returns what rules a node out for a resource, in brackets. Returns an empty text if that is not known.

@@ -20,7 +20,7 @@ pub(super) struct Lead {
 }
 
 /// The search for the reasons of one primitive.
-pub(super) struct Inquest<'a> {
+pub(super) struct MotiveFinder<'a> {
     explainer: Explainer<'a>,
     status: &'a Status,
     rsc: RscId,
@@ -50,9 +50,9 @@ fn strongest<'a>(
     sums.into_iter().rev().filter(|(_, gain)| *gain > 0).max_by_key(|(_, gain)| *gain)
 }
 
-impl<'a> Inquest<'a> {
-    pub(super) fn new(explainer: Explainer<'a>, rsc: RscId) -> Inquest<'a> {
-        Inquest { explainer, status: &explainer.draft.status, rsc, lead: None }
+impl<'a> MotiveFinder<'a> {
+    pub(super) fn new(explainer: Explainer<'a>, rsc: RscId) -> MotiveFinder<'a> {
+        MotiveFinder { explainer, status: &explainer.draft.status, rsc, lead: None }
     }
 
     /// Returns the other resource that has caused what happens to this one, if any.
@@ -62,8 +62,8 @@ impl<'a> Inquest<'a> {
 
     /// Returns the reasons for a course.
     pub(super) fn motives(&mut self, course: &Course) -> Vec<Motive> {
-        let failure =
-            course.from.filter(|_| self.status[self.rsc].is(RscFlags::FAILED)).and_then(|node| self.failure(node));
+        let is_failed = self.status[self.rsc].is(RscFlags::FAILED);
+        let failure = if is_failed { course.from.and_then(|node| self.failure(node)) } else { None };
         // Its recovery looks like a move or a stop if the copy that the scheduler saw first is not the one that stays.
         if failure.is_none() && course.happening.interrupted_on().is_some() && self.has_second_copy() {
             return vec![plain(Ground::MultiplyActive)];
@@ -134,8 +134,8 @@ impl<'a> Inquest<'a> {
     /// Returns why the primitive runs nowhere afterwards: one reason for the whole cluster, or one for each node.
     fn why_nowhere(&mut self, from: Option<NodeIndex>, failure: Option<Motive>) -> Vec<Motive> {
         let status = self.status;
-        let state = from.and_then(|node| self.node_state(node)).filter(|_| failure.is_none());
-        let mut motives: Vec<Motive> = failure.into_iter().chain(state).collect();
+        let state = from.and_then(|node| self.node_state(node));
+        let mut motives = Vec::from_iter(failure.or(state));
         if let Some(ground) = self.general_ground() {
             motives.push(plain(ground));
             return motives;
@@ -145,7 +145,7 @@ impl<'a> Inquest<'a> {
             return motives;
         }
         // an anonymous instance that stops has no other node to go to
-        let only = from.filter(|_| !status[self.rsc].is(RscFlags::UNIQUE));
+        let only = if status[self.rsc].is(RscFlags::UNIQUE) { None } else { from };
         let is_content = status.resources.is_content(self.rsc);
         let is_relevant = |node: &NodeIndex| match only {
             Some(only) => *node == only,
@@ -153,7 +153,7 @@ impl<'a> Inquest<'a> {
         };
         for node in status.nodes.ids().filter(is_relevant) {
             let is_told = motives.iter().any(|motive| motive.nodes.contains(&status[node].name));
-            let Some(motive) = self.why_not_on(node, None).filter(|_| !is_told) else { continue };
+            let (Some(motive), false) = (self.why_not_on(node, None), is_told) else { continue };
             match motives.iter_mut().find(|known| known.ground == motive.ground) {
                 Some(known) => known.nodes.extend(motive.nodes),
                 None => motives.push(motive),
@@ -196,7 +196,7 @@ impl<'a> Inquest<'a> {
     fn node_state(&mut self, id: NodeIndex) -> Option<Motive> {
         let (draft, node) = (self.explainer.draft, &self.status[id]);
         let container = self.status.guest_container(id);
-        let carrier = container.or(node.connection.filter(|_| !node.is_unclean()));
+        let carrier = container.or(if node.is_unclean() { None } else { node.connection });
         if let Some(carrier) = carrier.filter(|carrier| !self.explainer.happening(*carrier).is_steady()) {
             let is_down = !node.is_usable() || container.is_some();
             if is_down && !node.is_standby() && !node.requests_shutdown() {
@@ -274,7 +274,7 @@ impl<'a> Inquest<'a> {
                 Some(id) => Ground::Preference(id, self.readings(rule, part.node)),
                 None => Ground::Node(NodeState::Unhealthy),
             },
-            Cause::Failures | Cause::State => return Inquest::new(self.explainer, rsc).failure(part.node),
+            Cause::Failures | Cause::State => return MotiveFinder::new(self.explainer, rsc).failure(part.node),
             Cause::Stickiness => Ground::Stickiness,
             Cause::Discovery => Ground::NotAllowed,
             Cause::ShutdownLock => return Some(plain(Ground::Locked)),
@@ -316,7 +316,8 @@ impl<'a> Inquest<'a> {
             left.extend(colocations.of(status, rsc, Side::Primary).iter().map(|id| colocations[*id].dependent));
             let own =
                 self.parts(rsc).filter(|part| !matches!(part.cause, Cause::Colocation(_) | Cause::Preferences(_)));
-            if let Some((part, gain)) = strongest(own, from, to).filter(|_| status[rsc].is_primitive())
+            if status[rsc].is_primitive()
+                && let Some((part, gain)) = strongest(own, from, to)
                 && best.as_ref().is_none_or(|(most, _)| gain > *most)
                 && let Some(motive) = self.own_motive(rsc, part)
             {
@@ -389,7 +390,8 @@ impl<'a> Inquest<'a> {
         left.reverse();
         let (mut seen, mut fallback) = (HashSet::new(), None);
         while let Some(id) = left.pop() {
-            match draft[id].reason.as_ref().filter(|_| seen.insert(id)) {
+            match &draft[id].reason {
+                _ if !seen.insert(id) => {}
                 None => {}
                 Some(Reason::Text(text)) if text == DEFINITION_CHANGE => return Some(plain(Ground::Changed)),
                 Some(Reason::Text(_)) => fallback = fallback.or_else(|| reason_of(draft, &draft[id])),
@@ -449,7 +451,9 @@ impl<'a> Inquest<'a> {
         let status = self.status;
         let steps_down =
             |other: &&RscId| status[**other].role == Role::Promoted && status[**other].next_role != Role::Promoted;
-        if let Some(former) = siblings.iter().find(steps_down).filter(|_| status[self.rsc].role != Role::Promoted) {
+        if status[self.rsc].role != Role::Promoted
+            && let Some(former) = siblings.iter().find(steps_down)
+        {
             return self.tie(*former, Bond::Successor, None);
         }
         let rank = |node: &NodeIndex| {

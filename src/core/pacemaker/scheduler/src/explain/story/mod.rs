@@ -9,7 +9,7 @@ mod words;
 use super::Explainer;
 use crate::summary::{Difference, changes_of};
 use core_status::{NodeIndex, Role, RscId};
-use grounds::Inquest;
+use grounds::MotiveFinder;
 
 pub use words::{Tense, enumerate};
 
@@ -357,13 +357,15 @@ impl Explainer<'_> {
             self.course_after(lead, chapter_of(lead).or_else(of_group))
         };
         let mut next = Some((rsc, self.course_after(rsc, earlier.last()), None));
-        while let Some((rsc, course, known)) = next.take().filter(|_| told.len() < CHAPTERS_MAX) {
-            let mut inquest = Inquest::new(*self, rsc);
-            let motives = known.unwrap_or_else(|| inquest.motives(&course));
+        while told.len() < CHAPTERS_MAX
+            && let Some((rsc, course, known)) = next.take()
+        {
+            let mut finder = MotiveFinder::new(*self, rsc);
+            let motives = known.unwrap_or_else(|| finder.motives(&course));
             let resource = self.draft.status.resources.printable_id(rsc).to_owned();
             let is_steady = course.happening.is_steady();
             told.push((rsc, Chapter { resource, happening: course.happening, motives }));
-            let Some(lead) = inquest.into_lead().filter(|_| !is_steady) else { break };
+            let (Some(lead), false) = (finder.into_lead(), is_steady) else { break };
             match (told.iter().position(|(own, _)| *own == lead.rsc), lead.motive) {
                 // it has drawn the others away, and they have taken it along
                 (Some(index), Some(motive)) => {

@@ -99,28 +99,17 @@ impl Motive {
         let (is, has) = (tense.pick("is", "was"), tense.pick("has", "had"));
         let is_one = self.nodes.len() == 1;
         let nodes_are = format!("{nodes} {}", if is_one { is } else { tense.pick("are", "were") });
+        let location = |id, verb, readings| format!("location {id} {verb} {nodes}{}", describe_readings(readings, is));
         match &self.ground {
             Ground::Node(state) => format!("{nodes_are} {}", state.describe()),
             Ground::Failure(breakdown) => breakdown.describe(&nodes),
-            Ground::Ban(id, readings) => {
-                format!(
-                    "location {id} {} it from {nodes}{}",
-                    tense.pick("keeps", "kept"),
-                    describe_readings(readings, is)
-                )
-            }
-            Ground::Preference(id, readings) => {
-                format!(
-                    "location {id} {} {nodes}{}",
-                    tense.pick("prefers", "preferred"),
-                    describe_readings(readings, is)
-                )
-            }
+            Ground::Ban(id, readings) => location(id, tense.pick("keeps it away from", "kept it away from"), readings),
+            Ground::Preference(id, readings) => location(id, tense.pick("prefers", "preferred"), readings),
             Ground::NotAllowed if self.nodes.is_empty() => format!("no node {} run it", tense.pick("may", "could")),
-            Ground::NotAllowed => format!("no location {} it on {nodes}", tense.pick("allows", "allowed")),
+            Ground::NotAllowed => format!("no location constraint {} it on {nodes}", tense.pick("allows", "allowed")),
             Ground::Capacity => format!("{nodes_are} short of capacity"),
             Ground::Locked => format!("it {is} locked to a node that shut down (shutdown-lock)"),
-            Ground::Stickiness => format!("it {is} active on {nodes} already (resource-stickiness)"),
+            Ground::Stickiness => format!("it {is} already active on {nodes} (resource-stickiness)"),
             Ground::Balance => format!("no other node {has} a higher score, and the cluster spreads resources evenly"),
             Ground::Surplus => format!("the clone {has} enough instances"),
             Ground::PromotionScore => format!("{nodes} {has} the highest promotion score"),
@@ -139,7 +128,7 @@ impl Motive {
             Ground::StopAll => format!("stop-all-resources {is} set"),
             Ground::NoQuorum => format!("the cluster {has} no quorum"),
             Ground::NoFenceDevice => format!("fencing {is} enabled without a fence device"),
-            Ground::Other(reason) => format!("the scheduler {} \"{reason}\"", tense.pick("finds", "found")),
+            Ground::Other(reason) => format!("the scheduler {} \"{reason}\"", tense.pick("reports", "reported")),
         }
     }
 }
@@ -173,9 +162,9 @@ impl Bond {
     fn describe(self, other: &str, tense: Tense) -> String {
         let runs = tense.pick("runs", "ran");
         match self {
-            Bond::With => format!("it {} with {other}", tense.pick("belongs", "belonged")),
-            Bond::Apart => format!("it {} apart from {other}", tense.pick("keeps", "kept")),
-            Bond::Drawn => format!("the preferences of {other} {} for it", tense.pick("count", "counted")),
+            Bond::With => format!("it {} colocated with {other}", tense.pick("is", "was")),
+            Bond::Apart => format!("it {} to run apart from {other}", tense.pick("has", "had")),
+            Bond::Drawn => format!("the preferences of {other} {} to it", tense.pick("also apply", "also applied")),
             Bond::After => format!("it {} on {other}", tense.pick("depends", "depended")),
             Bond::Inside => format!("it {runs} on the node that {other} {}", tense.pick("provides", "provided")),
             Bond::Successor => format!("it {} the place of the promoted instance", tense.pick("takes", "took")),

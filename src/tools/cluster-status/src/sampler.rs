@@ -11,7 +11,7 @@ use crate::{
 use core_cib_model::values::to_millis;
 use core_diagnosis::{
     Answer, Silence, Source, Unanswered,
-    journal::{Millis, Sample, Sentry, Sign},
+    journal::{CorosyncMonitor, Millis, Sample, Sign},
 };
 use core_types::CsError;
 use std::{
@@ -25,7 +25,7 @@ use tokio::sync::watch;
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(800);
 /// Time to notice a loss below which samples are twice as frequent, so that a node gets one before it is fenced.
 const QUICK_DETECTION: Duration = Duration::from_secs(6);
-/// Time after which the sentry ticks without a sample.
+/// Time after which the monitor ticks without a sample.
 const TICK_INTERVAL: Duration = Duration::from_millis(850);
 /// Interval at which the whole state is read while neither the membership nor a link changes.
 const STATE_INTERVAL: Duration = Duration::from_secs(10);
@@ -54,7 +54,7 @@ pub(crate) fn start(journal: journal::Shared) -> watch::Receiver<Answer<Corosync
 
     let (states, receiver) = watch::channel(Err(Unanswered(Source::Corosync, Silence::Timeout)));
     thread::spawn(move || {
-        let mut sentry = Sentry::default();
+        let mut monitor = CorosyncMonitor::default();
         let mut elapsed = Duration::ZERO;
         let mut answered_at = Duration::ZERO;
         let mut clocks = (Instant::now(), journal::now());
@@ -81,7 +81,7 @@ pub(crate) fn start(journal: journal::Shared) -> watch::Receiver<Answer<Corosync
             if step.abs() > STEP_MIN {
                 journal.note(Sign::ClockStepped(step));
             }
-            for sign in sentry.tick(sample, elapsed.as_millis().try_into().unwrap_or(Millis::MAX)) {
+            for sign in monitor.tick(sample, elapsed.as_millis().try_into().unwrap_or(Millis::MAX)) {
                 journal.note(sign);
             }
         }

@@ -9,13 +9,13 @@ use std::collections::BTreeMap;
 
 /// For each instance, the last time at which it is known to have worked without a monitor that still runs.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Vigil(BTreeMap<Place, Millis>);
+pub(super) struct DetectionDelays(BTreeMap<Place, Millis>);
 
-impl Vigil {
+impl DetectionDelays {
     /// Takes note of a start or promotion, and forgets a removed resource.
     pub(super) fn handle_fact(&mut self, fact: &Fact, now: Millis) {
         match fact {
-            Fact::Rise { place, is_found: false, .. } => drop(self.0.insert(place.clone(), now)),
+            Fact::RoleGain { place, is_found: false, .. } => drop(self.0.insert(place.clone(), now)),
             Fact::Removal(resource) => self.0.retain(|place, _| place.resource != *resource),
             _ => {}
         }

@@ -27,9 +27,9 @@ pub enum Sample {
     },
 }
 
-/// The observer of the local Corosync. Call [`Sentry::tick`] more than once a second.
+/// The observer of the local Corosync. Call [`CorosyncMonitor::tick`] more than once a second.
 #[derive(Clone, Debug, Default)]
-pub struct Sentry {
+pub struct CorosyncMonitor {
     /// The last states of the links. `None` while Corosync does not run.
     links: Option<BTreeMap<(String, usize), bool>>,
     pause: Option<(u64, Millis)>,
@@ -41,8 +41,8 @@ pub struct Sentry {
     other_signs: usize,
 }
 
-impl Sentry {
-    /// Takes a new sample if there is one, and returns the new signs. `now` is the monotonic time since the sentry's creation.
+impl CorosyncMonitor {
+    /// Takes a new sample if there is one, and returns the new signs. `now` is the monotonic time since the monitor's creation.
     pub fn tick(&mut self, sample: Option<Sample>, now: Millis) -> Vec<Sign> {
         let previous = std::mem::replace(&mut self.ticked_at, now);
         let mut signs = Vec::new();
