@@ -31,12 +31,7 @@ impl LoadMeter {
 
 /// Returns the processor time of a process in ticks.
 fn processor_time(pid: u32) -> Option<u64> {
-    const USER: usize = 11;
-    let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // the name in parentheses may have spaces
-    let (_, fields) = text.rsplit_once(") ")?;
-    let mut times = fields.split(' ').skip(USER).map_while(|field| field.parse::<u64>().ok());
-    Some(times.next()? + times.next()?)
+    Some(sys_process::ProcessStat::read(pid).ok()?.cpu_time)
 }
 
 #[cfg(test)]

@@ -14,9 +14,11 @@ mod executable;
 mod guest;
 mod orphan;
 mod program;
+mod stat;
 
 pub use capture::OUTPUT_MAX;
 pub use child::{Child, SpawnError, Spawner, Stream};
 pub use daemon::Watched;
 pub use orphan::{Orphan, ProcessIdentity};
 pub use program::{Exit, Input, Program};
+pub use stat::ProcessStat;

@@ -1,18 +1,14 @@
 //! Processes that another process started, found again by their id and the time of their start.
 
-use crate::Watched;
+use crate::{ProcessStat, Watched};
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
+use std::fs;
 use std::os::fd::BorrowedFd;
 use std::time::Duration;
-use std::{fs, io};
 
 /// Milliseconds in a clock tick of `/proc/PID/stat` (`USER_HZ` is 100).
 const TICK: u64 = 10;
-/// Index of the start time among the fields behind the process's name.
-const START_FIELD: usize = 19;
-/// Index of the number of threads.
-const THREADS_FIELD: usize = 17;
 
 /// What tells a process from later ones with the same id, until the host is booted again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,27 +23,18 @@ impl ProcessIdentity {
     /// Returns the identity of the process that has this id now; `None` if there is none.
     #[must_use]
     pub fn of(pid: u32) -> Option<ProcessIdentity> {
-        Some(ProcessIdentity { pid, start: status_fields(pid).ok()?.get(START_FIELD)?.parse().ok()? })
+        Some(ProcessIdentity { pid, start: ProcessStat::read(pid).ok()?.start })
     }
 
     /// Returns whether all threads of the process have exited, even if its parent has not reaped it.
-    pub(crate) fn has_exited(self) -> bool {
-        let fields = match status_fields(self.pid) {
-            Ok(fields) => fields,
+    #[must_use]
+    pub fn has_exited(self) -> bool {
+        match ProcessStat::read(self.pid) {
+            Ok(stat) => stat.is_zombie || stat.start != self.start,
             // a lack of descriptors says nothing about the process
-            Err(error) => return matches!(error.raw_os_error(), Some(libc::ENOENT | libc::ESRCH)),
-        };
-        let field = |index: usize| fields.get(index).map_or("", String::as_str);
-        let is_zombie = field(0) == "Z" && field(THREADS_FIELD) == "1";
-        is_zombie || field(START_FIELD).parse() != Ok(self.start)
+            Err(error) => matches!(error.raw_os_error(), Some(libc::ENOENT | libc::ESRCH)),
+        }
     }
-}
-
-/// Returns the fields of `/proc/PID/stat` behind the process's name, which may contain anything.
-fn status_fields(pid: u32) -> io::Result<Vec<String>> {
-    let status = fs::read(format!("/proc/{pid}/stat"))?;
-    let fields = status.rsplit(|byte| *byte == b')').next().unwrap_or_default();
-    Ok(String::from_utf8_lossy(fields).split_whitespace().map(str::to_owned).collect())
 }
 
 /// A process that leads a group and has lost its parent.

@@ -2,7 +2,7 @@
 //!
 //! No link has that name: the script passes it as the first word of the command line.
 
-use core_corosync_config::read_sections;
+use core_corosync_config::Section;
 use core_diagnosis::Variables;
 use core_messages::exit;
 use core_secrets::Redactor;
@@ -87,7 +87,7 @@ fn print_pacemaker_log() -> io::Result<()> {
 fn print_corosync_logs() -> io::Result<()> {
     // Each line is parsed alone, because a mistake elsewhere in the file may be the reason for the report.
     for line in io::stdin().lock().split(b'\n') {
-        let settings = read_sections("", &line?).unwrap_or_default().concat();
+        let settings = Section::parse("", &line?).unwrap_or_default().values;
         for (_, path) in settings.iter().filter(|(key, _)| key.rsplit('.').next() == Some("logfile")) {
             writeln!(io::stdout(), "{path}")?;
         }

@@ -10,7 +10,7 @@ use crate::{
     saved_cib::{self, installed_schemas},
 };
 use core_types::paths::INIT_SCRIPTS;
-use core_xml::{Document, Element, escaped};
+use core_xml::{Document, Element, decode_file, escaped};
 use quick_xml::{Reader, events::Event};
 use std::{
     fs::{self, File},
@@ -59,7 +59,7 @@ impl Draft {
             check_nodes(&cib, options)?;
             check_classes(&cib)?;
 
-            let text = complete(&decode(&content), &own_resources(&cib, options))?;
+            let text = complete(&decode_file(content), &own_resources(&cib, options))?;
             let schema = cib.attribute(cib.root(), "validate-with").map(str::to_owned);
             Ok(Draft { origin: Some(origin.clone()), schema, text })
         };
@@ -108,20 +108,6 @@ fn run(command: &mut Command) -> Result<Outcome> {
 fn has_only_warnings(report: &str) -> bool {
     let report = report.to_lowercase();
     report.contains("warnings") && !["error:", "error :", "errors"].iter().any(|word| report.contains(word))
-}
-
-/// Decodes a well-formed file by its byte-order mark or its declaration.
-fn decode(content: &[u8]) -> String {
-    let declared = || {
-        let Ok(Event::Decl(declaration)) = Reader::from_reader(content).read_event() else { return None };
-        encoding_rs::Encoding::for_label(declaration.encoding()?.ok()?.as_bytes())
-    };
-    let encoding = match content {
-        [b'<', 0, ..] => encoding_rs::UTF_16LE,
-        [0, b'<', ..] => encoding_rs::UTF_16BE,
-        _ => declared().filter(|encoding| encoding.is_ascii_compatible()).unwrap_or(encoding_rs::UTF_8),
-    };
-    encoding.decode(content).0.into_owned()
 }
 
 /// Returns all elements of a name in the configuration.

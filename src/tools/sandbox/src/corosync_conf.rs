@@ -3,13 +3,14 @@
 //! Only the layout is checked here. Corosync judges the values when it starts.
 
 use crate::{Result, options::Options};
-use std::{fmt::Write, fs};
+use core_corosync_config::Section;
+use std::fs;
 use virtual_hosts::{cluster::conf::NetworkSettings, lan};
 
 /// The sections that `--corosync-set` can change.
 const SECTIONS: [&str; 6] = ["logging", "qb", "quorum", "resources", "system", "totem"];
 
-/// Maximum depth of sections.
+/// Maximum depth of the sections in a setting.
 const DEPTH_MAX: usize = 8;
 
 /// Corosync's default token timeout: the daemons get no real-time priority, and the machine may be busy.
@@ -22,9 +23,9 @@ pub(crate) fn network(options: &Options) -> NetworkSettings {
 
 /// Returns the text of the file.
 pub(crate) fn compose(options: &Options) -> Result<String> {
-    let own = Section::parse(&network(options).configuration_with(options.size(), ""))?;
+    let own = parse(network(options).configuration_with(options.size(), "").as_bytes())?;
     let mut file = if let Some(path) = &options.corosync_conf {
-        let adopt = || adopt(&fs::read_to_string(path).map_err(|error| error.to_string())?, &own, options);
+        let adopt = || adopt(&fs::read(path).map_err(|error| error.to_string())?, &own, options);
         adopt().map_err(|cause| format!("can't use {}: {cause}", path.display()))?
     } else {
         let mut file = own;
@@ -50,12 +51,12 @@ pub(crate) fn compose(options: &Options) -> Result<String> {
     file.set("logging.to_stderr", "yes");
     file.set("logging.timestamp", "hires");
     file.set("system.allow_knet_handle_fallback", "yes");
-    Ok(file.text(0))
+    Ok(file.to_string())
 }
 
 /// Returns the user's file, with the sandbox's `own` node list if it has none.
-fn adopt(text: &str, own: &Section, options: &Options) -> Result<Section> {
-    let mut file = Section::parse(text)?;
+fn adopt(content: &[u8], own: &Section, options: &Options) -> Result<Section> {
+    let mut file = parse(content)?;
     if file.get("quorum.provider").is_none() {
         return Err("it has no quorum provider; add `provider: corosync_votequorum` to the section `quorum`".to_owned());
     }
@@ -139,80 +140,8 @@ fn hasten_links(file: &mut Section, links: u8) {
     }
 }
 
-/// A file, or a section in it. A key such as `totem.token` leads through the first section of each name.
-#[derive(Clone, Debug, Default)]
-struct Section {
-    values: Vec<(String, String)>,
-    sections: Vec<(String, Section)>,
-}
-
-impl Section {
-    fn parse(text: &str) -> Result<Section> {
-        let mut current = Section::default();
-        let mut outer: Vec<(String, Section)> = Vec::new();
-
-        for (line, number) in text.lines().map(str::trim).zip(1..) {
-            if line.is_empty() || line.starts_with('#') {
-                continue;
-            }
-            if let Some(name) = line.strip_suffix('{').filter(|_| outer.len() < DEPTH_MAX) {
-                outer.push((name.trim().to_owned(), std::mem::take(&mut current)));
-            } else if let Some((key, value)) = line.split_once(':') {
-                current.values.push((key.trim().to_owned(), value.trim().to_owned()));
-            } else if line == "}"
-                && let Some((name, mut parent)) = outer.pop()
-            {
-                parent.sections.push((name, current));
-                current = parent;
-            } else {
-                return Err(format!("line {number}: expected `KEY: VALUE`, `SECTION {{` or the end of a section"));
-            }
-        }
-        outer.pop().map_or(Ok(current), |(name, _)| Err(format!("the section `{name}` has no closing brace")))
-    }
-
-    fn sections_named(&self, name: &str) -> impl Iterator<Item = &Section> {
-        self.sections.iter().filter(move |(own, _)| own == name).map(|(_, section)| section)
-    }
-
-    fn get(&self, key: &str) -> Option<&str> {
-        match key.split_once('.') {
-            Some((name, rest)) => self.sections_named(name).next()?.get(rest),
-            None => self.values.iter().rfind(|(own, _)| own == key).map(|(_, value)| value.as_str()),
-        }
-    }
-
-    /// Returns the first section of a name, which is added if there is none.
-    fn open(&mut self, name: &str) -> &mut Section {
-        let index = self.sections.iter().position(|(own, _)| own == name).unwrap_or(self.sections.len());
-        if index == self.sections.len() {
-            self.sections.push((name.to_owned(), Section::default()));
-        }
-        &mut self.sections[index].1
-    }
-
-    fn set(&mut self, key: &str, value: &str) {
-        if let Some((name, rest)) = key.split_once('.') {
-            self.open(name).set(rest, value);
-        } else {
-            self.values.retain(|(own, _)| own != key);
-            self.values.push((key.to_owned(), value.to_owned()));
-        }
-    }
-
-    fn text(&self, depth: usize) -> String {
-        let indent = "\t".repeat(depth);
-        let mut text = String::new();
-
-        // A `String` accepts all that is written.
-        for (key, value) in &self.values {
-            let _ignored = writeln!(text, "{indent}{key}: {value}");
-        }
-        for (name, section) in &self.sections {
-            let _ignored = writeln!(text, "{indent}{name} {{\n{}{indent}}}", section.text(depth + 1));
-        }
-        text
-    }
+fn parse(content: &[u8]) -> Result<Section> {
+    Section::parse("corosync.conf", content).map_err(|error| error.to_string())
 }
 
 #[cfg(test)]
@@ -226,7 +155,7 @@ mod tests {
 
     #[test]
     fn a_setting_replaces_the_default_and_the_links_follow_the_token() {
-        let file = Section::parse(&compose(&options("--links 2 --corosync-set totem.token=800")).unwrap()).unwrap();
+        let file = parse(compose(&options("--links 2 --corosync-set totem.token=800")).unwrap().as_bytes()).unwrap();
         assert_eq!(file.get("totem.token"), Some("800"));
 
         let interfaces = file.sections_named("totem").flat_map(|totem| totem.sections_named("interface"));
@@ -243,12 +172,12 @@ mod tests {
     #[test]
     fn a_node_list_must_describe_the_sandbox() {
         let text = NetworkSettings::KNET.configuration_with(2, "");
-        let adopt = |text: &str, words| adopt(text, &Section::default(), &options(words)).map(drop);
+        let adopt = |text: &str, words| adopt(text.as_bytes(), &Section::default(), &options(words)).map(drop);
 
         assert_eq!(adopt(&text, "--nodes 2"), Ok(()));
         assert!(adopt(&text, "--nodes 3").is_err());
         assert!(adopt(&text.replace("10.77.0.2", "192.0.2.2"), "--nodes 2").is_err());
         assert!(adopt(&text.replace("name: n2", "name: beta"), "--nodes 2").is_err());
-        assert!(adopt("totem {\n}\n}", "--nodes 2").unwrap_err().starts_with("line 3"));
+        assert!(adopt("totem {\n}\n}", "--nodes 2").unwrap_err().contains("corosync.conf:3:"));
     }
 }

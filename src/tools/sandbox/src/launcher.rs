@@ -17,7 +17,7 @@ use nix::{
 use std::{
     env,
     ffi::OsString,
-    fs::{self, File},
+    fs::File,
     io::{self, Read, Write},
     os::{
         fd::{AsFd, OwnedFd},
@@ -25,6 +25,7 @@ use std::{
     },
     process::{Command, Stdio},
 };
+use sys_process::ProcessIdentity;
 
 /// The first argument of the server.
 pub const SERVER_ROLE: &str = "--server";
@@ -85,7 +86,7 @@ pub fn keep(options: &Options, words: &[OsString]) -> Result<u8> {
     with_server(options, words, |socket, request| {
         protocol::send(socket, request)?;
         if !owner.outlives_silence(socket) {
-            return Ok(Err("the sandbox's owner has exited".to_owned()));
+            return Ok(Err("`up` or the sandbox's owner has exited".to_owned()));
         }
         if let Err(reason) = protocol::read::<Reply>(socket)? {
             return Ok(Err(reason));
@@ -154,37 +155,24 @@ fn raise_descriptor_limit() -> Result<()> {
 }
 
 /// The process with which a named sandbox ends.
-struct Owner {
-    pid: i32,
-    /// Tells it from a later process with the same id.
-    start: String,
-}
+struct Owner(ProcessIdentity);
 
 impl Owner {
-    fn find(pid: i32) -> Result<Owner> {
-        let start =
-            read_start(pid).ok_or(format!("the sandbox's owner {pid} does not run; name another one with --owner"))?;
-        Ok(Owner { pid, start })
+    fn find(pid: u32) -> Result<Owner> {
+        let process = ProcessIdentity::of(pid).filter(|process| !process.has_exited());
+        process.map(Owner).ok_or(format!("the sandbox's owner {pid} does not run; name another one with --owner"))
     }
 
-    /// Waits until a socket is readable. Returns `false` if the owner exits before that.
+    /// Waits until a socket is readable. Returns `false` if the owner exits before that, or `up`, which reads the standard output.
     fn outlives_silence(&self, socket: &UnixStream) -> bool {
-        while read_start(self.pid).as_ref() == Some(&self.start) {
-            if poll(&mut [PollFd::new(socket.as_fd(), PollFlags::POLLIN)], OWNER_INTERVAL) == Ok(1) {
-                return true;
+        let output = io::stdout();
+        while !self.0.has_exited() {
+            let mut files =
+                [PollFd::new(socket.as_fd(), PollFlags::POLLIN), PollFd::new(output.as_fd(), PollFlags::empty())];
+            if poll(&mut files, OWNER_INTERVAL).is_ok_and(|ready| ready > 0) {
+                return files[1].any() == Some(false);
             }
         }
         false
     }
-}
-
-/// Returns when a process has started, or `None` if it has exited.
-fn read_start(pid: i32) -> Option<String> {
-    let line = fs::read(format!("/proc/{pid}/stat")).ok()?;
-    let line = String::from_utf8_lossy(&line);
-
-    // The fields after the name begin with the state, which is the third in proc_pid_stat(5). The start is the 22nd.
-    let mut fields = line.rsplit_once(") ")?.1.split(' ');
-    fields.next().filter(|state| !["Z", "X"].contains(state))?;
-    fields.nth(18).map(str::to_owned)
 }

@@ -33,7 +33,7 @@ pub use error::{Error, Place};
 pub use parse::{Files, parse};
 pub use process::{CgroupMove, Priority, ProcessOptions, set_read_only_keys};
 pub use reload::{RELOAD_ERROR, Reload, reload, set_reload_error, without_reloads};
-pub use sections::{Section, read_sections};
+pub use sections::Section;
 pub use sources::Sources;
 pub use system_info::{IpVersion, KeyError, SystemInfo};
 pub use totem::{CIPHERS, HASHES, KEY_LENGTHS, is_encrypted_by_default, setting_changes, transport_changes};

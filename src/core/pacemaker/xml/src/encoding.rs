@@ -14,12 +14,13 @@ impl Document {
     /// # Errors
     /// As [`Document::parse`].
     pub fn parse_file(content: Vec<u8>, limits: Limits) -> Result<Document, ParseError> {
-        Document::parse_owned(decode(content), limits)
+        Document::parse_owned(decode_file(content), limits)
     }
 }
 
 /// Decodes a file by its byte-order mark, a first `<` in UTF-16, or its XML declaration. The default is UTF-8.
-fn decode(content: Vec<u8>) -> String {
+#[must_use]
+pub fn decode_file(content: Vec<u8>) -> String {
     if let Some((encoding, bom_length)) = Encoding::for_bom(&content) {
         return decode_as(encoding, content, bom_length);
     }

@@ -41,6 +41,7 @@ pub use digest::{
     patched_digest,
 };
 pub use document::{Document, leading_integer, parse_integer};
+pub use encoding::decode_file;
 pub use escape::{
     escape_content, escape_entities, escape_legacy, escape_output_attribute, escape_output_text, escaped, relayable,
 };
