@@ -85,7 +85,7 @@ impl Children {
         let mut children = Children { commands, running: BTreeMap::new(), records, inputs };
         for index in 0..children.commands.len() {
             let Program { name, role, .. } = &children.commands[index].program;
-            // a node has only one pacemakerd, and release 0.1.0+901 has kept no records
+            // a node has only one pacemakerd
             if let Some(process) = if *role == Role::Pacemaker { find_by_name(name) } else { leftovers.take(name) } {
                 children.commands[index].program.has_leftover = true;
                 children.watch(index, process).map_err(Failure::of("a process of an earlier run"))?;

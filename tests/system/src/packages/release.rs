@@ -17,7 +17,7 @@ use xtask::{
 };
 
 /// The commit of the release from which users upgrade.
-const LAST_RELEASE: &str = "d080074f";
+const LAST_RELEASE: &str = "d489aea6";
 
 /// Where the guide puts the repository on a node.
 const ON_NODE: &str = "/srv/systole";

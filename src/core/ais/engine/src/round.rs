@@ -53,10 +53,8 @@ impl Births {
     }
 
     /// Returns the age of a side's state. Sides with the same birth have the same age, although their clocks drift.
-    /// All ages are 0 if a member sends no births, because it must find the same winner without them.
     fn age(&self, side: &Side, arrivals: &BTreeMap<u32, Arrival>) -> Time {
-        let is_complete = self.0.keys().eq(arrivals.keys());
-        let Some(birth) = self.of(side).filter(|_| is_complete) else { return 0 };
+        let Some(birth) = self.of(side) else { return 0 };
         let relatives = arrivals.iter().filter(|(node, _)| self.0.get(node) == Some(&Some(birth)));
         relatives.map(|(_, arrival)| arrival.sent.steady.saturating_sub(birth.at)).max().unwrap_or(0)
     }
@@ -84,8 +82,7 @@ impl Agreement {
             (Reverse(*term), Reverse(age), Reverse(side.nodes.len()), side.nodes.first().copied())
         });
         let winner = ranked.first().map(|(_, side)| side);
-        let birth =
-            winner.filter(|_| has_history).map(|side| births.of(side).unwrap_or(Birth { round, at: side.now.steady }));
+        let birth = if has_history { winner.and_then(|side| births.of(side)) } else { None };
         let new_term = arrivals.values().map(|arrival| arrival.report.term).min().flatten();
         let term = ranked.iter().map(|(term, _)| *term).chain(new_term).max().unwrap_or(0);
         let leader = winner.and_then(|side| arrivals.get(side.nodes.first()?));

@@ -28,7 +28,7 @@ pub(crate) enum Packet {
     /// Ends the current round, and begins another.
     Begin(RoundId),
     Piece(Piece),
-    /// Precedes the sender's [`Report`]. Release 0.3.0 could not decode a report that contained it.
+    /// Precedes the sender's [`Report`]. Release 0.4.0 expects it as a packet of its own.
     Birth(RoundId, Option<Birth>),
     /// Precedes the sender's [`Report`], too, and shows that it knows the packets below. Release 0.4.0 does not.
     Removals(RoundId, Vec<Removal>),

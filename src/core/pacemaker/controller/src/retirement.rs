@@ -15,7 +15,7 @@ use core_status::{Doubt, without_instance};
 use core_xml::Document;
 use std::collections::BTreeSet;
 
-/// The element of a notice that names a resource on a node. Upstream and release 0.2.0 ignore it.
+/// The element of a notice that names a resource on a node. Upstream ignores it.
 const RETIRED: &str = "retired_fact";
 
 /// The names of the resources and nodes that a CIB still has.

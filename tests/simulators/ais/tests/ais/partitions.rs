@@ -67,22 +67,6 @@ fn a_node_that_has_booted_alone_loses_against_its_running_peer() {
 }
 
 #[test]
-fn age_does_not_count_beside_a_daemon_that_sends_no_births() {
-    const BIRTH: [u8; 2] = [1, 2];
-    let mut network = Network::with_votes(3, PIECE_MAX, Votes::NoProvider);
-    network.regroup(&[0, 1, 2], 0);
-    fill(&mut network, 1, "old");
-    let new = fill(&mut network, 0, "new");
-    network.regroup(&[0, 0, 0], 0);
-    network.deliver_all();
-    while (0..3).any(|node| network.order(node)) {
-        network.deliver_all();
-        network.next_packet(2).into_iter().filter(|packet| packet.starts_with(&BIRTH)).for_each(Vec::clear);
-    }
-    assert_filled(&mut network, new, "new");
-}
-
-#[test]
 fn a_restarted_majority_wins_only_if_it_was_used() {
     for is_used in [false, true] {
         let (mut network, [_, _, _]) = cluster(&[]);

@@ -32,9 +32,9 @@ const SEQUENCE: [Task; 7] =
     [Task::Monitor, Task::MigrateTo, Task::Demote, Task::Stop, Task::MigrateFrom, Task::Start, Task::Promote];
 /// The call id of a result that the DC has recorded after a timeout.
 const GIVEN_UP: u32 = u32::MAX;
-/// The value of `arriving` for [`Stage::Outlasted`]. Older releases read it as a plain arrival.
+/// The value of `arriving` for [`Stage::Outlasted`].
 const OUTLASTED: &str = "after-fencing";
-/// The attribute for [`Stage::LeftOver`]. Older releases read such a fact as sent.
+/// The attribute for [`Stage::LeftOver`]. Release 0.4.0 reads such a fact as sent.
 const LEFT_OVER: &str = "left_over";
 
 /// The highest role that a resource may have on a node, and the operation that says so.
@@ -185,8 +185,10 @@ impl Fact {
             (.., Some(OUTLASTED)) => Stage::Outlasted,
             (.., Some(_)) => Stage::Arriving,
             _ if text(LEFT_OVER).is_some() => Stage::LeftOver,
-            // release 0.3.0 names no role
-            _ => text("fenced").map_or(Stage::Sent, |role| Stage::Fenced(Role::parse(role).unwrap_or(Role::Stopped))),
+            _ => match text("fenced") {
+                Some(role) => Stage::Fenced(Role::parse(role)?),
+                None => Stage::Sent,
+            },
         };
 
         let role = Role::parse(text("role")?)?;
