@@ -62,10 +62,9 @@ impl Fencing {
         remotes: &Remotes,
         context: &mut Context,
     ) {
-        let result = result.unwrap_or_else(failure_for);
         match purpose {
-            FencerPurpose::Fence(number) => self.end_request(number, &result, context),
-            FencerPurpose::Watchdog => handle_watchdog_nodes(&result, remotes, context),
+            FencerPurpose::Fence(number) => self.end_request(number, result, context),
+            FencerPurpose::Watchdog => handle_watchdog_nodes(&result.unwrap_or_else(failure_for), remotes, context),
         }
     }
 
@@ -179,8 +178,11 @@ impl Fencing {
     }
 
     /// Ends a request's action. A success is recorded, and a failure aborts the transition.
-    fn end_request(&mut self, number: u32, result: &FenceResult, context: &mut Context) {
+    fn end_request(&mut self, number: u32, result: Result<FenceResult, NoResult>, context: &mut Context) {
         const FUNCTION: &str = "tengine_stonith_callback";
+        let has_lost_fencer = matches!(result, Err(NoResult::Disconnected));
+        let result = result.unwrap_or_else(failure_for);
+
         let Some(Open { action, order, phase, is_outdated }) = self.remove_request(number, context) else { return };
         if phase == Phase::Orphaned {
             context.decide(JoinDecision::RepeatRequest);
@@ -199,7 +201,9 @@ impl Fencing {
             let reason = reason.as_deref().unwrap_or(fallback);
             let text = format!("Fence operation {number} for {target} failed: {reason} (aborting transition)");
             context.log(Level::Notice, FUNCTION, text);
-            let next = self.count_fencing_failure(target, *status, context);
+
+            // The loss of the fencer says nothing about the devices. The next request waits for its return, and counts if that takes too long.
+            let next = if has_lost_fencer { Next::Plan } else { self.count_fencing_failure(target, *status, context) };
             context.decide(Decision::Abort { next, reason: "Stonith failed" });
             return;
         }
@@ -232,7 +236,7 @@ impl Fencing {
     /// Carries out what an expired timer stands for; see [`FencingTimer`].
     pub(crate) fn handle_fencing_timer(&mut self, timer: FencingTimer, remotes: &Remotes, context: &mut Context) {
         match timer {
-            FencingTimer::Connection(number) => self.end_request(number, &failure_for(NoResult::TimedOut), context),
+            FencingTimer::Connection(number) => self.end_request(number, Err(NoResult::TimedOut), context),
             FencingTimer::History => {
                 self.query_fencer(None, Request::History { target: None }, Options::BROADCAST, context);
             }

@@ -132,6 +132,18 @@ fn the_dc_gives_up_after_the_maximum_of_attempts() {
 }
 
 #[test]
+fn the_loss_of_the_fencer_uses_up_no_attempt() {
+    for (reason, next) in [(NoResult::Disconnected, State::Planning), (NoResult::TimedOut, State::Idle)] {
+        let mut cluster = without_node_3();
+        cluster.set_option("stonith-max-attempts", "1");
+        cluster.run(&[fencing("reboot")]);
+        cluster.fencer_calls.retain(|(_, purpose, _)| purpose.is_some());
+        cluster.end_fencer_call(1, Err(reason));
+        assert_eq!(cluster.state(1), next);
+    }
+}
+
+#[test]
 fn the_next_plan_knows_that_a_node_was_unfenced() {
     let mut cluster = Cluster::of(&ALL);
     cluster.unwritten = Some(Vec::new());
