@@ -146,6 +146,7 @@ impl Cluster {
     /// Starts the daemons, and gives them the configuration.
     pub(crate) fn launch(&self) -> Result<()> {
         self.nodes.start_daemons(None)?;
+        self.nodes.await_quorum()?;
         let Some(text) = &self.configuration else { return Ok(()) };
         self.nodes.merge_configuration(text).map_err(|reason| format!("the cluster has refused --cib: {reason}"))
     }

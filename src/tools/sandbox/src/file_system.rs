@@ -129,12 +129,6 @@ impl FileSystem {
         let directory = PathBuf::from(&job.directory);
         let is_harmless = |path: &&PathBuf| find_conflict(path).is_none() && !is_below(path, KERNEL);
         shared.extend([&directory].into_iter().chain(&logs).filter(is_harmless).cloned());
-        if !is_below(&directory, &shared) {
-            eprintln!(
-                "systole-sandbox: {} is a system directory, so changes in it will not be kept",
-                directory.display()
-            );
-        }
 
         // A mount on top of another would keep the machine from unmounting that one.
         let mut shared = Vec::from_iter(shared);
@@ -148,6 +142,11 @@ impl FileSystem {
         let mut needed = find_named_files(job);
         needed.extend(writable.iter().cloned().chain([directory]));
         Ok(FileSystem { shared, needed, writable, logs, ..FileSystem::default() })
+    }
+
+    /// Returns whether the hosts can change a path on the machine.
+    pub(crate) fn is_shared(&self, path: &Path) -> bool {
+        is_below(path, &self.shared)
     }
 
     /// Makes the programs of an installation appear below `/usr`. Those that it lacks stay the system's.

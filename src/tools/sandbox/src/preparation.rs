@@ -34,8 +34,8 @@ pub(crate) struct Prepared {
     pub(crate) recipe: Recipe,
     /// The watch on the file systems that the views hold.
     pub(crate) watch: MountWatch,
-    /// What `crm_verify` dislikes about the configuration.
-    pub(crate) warnings: String,
+    /// What the user should know about the working directory and the configuration.
+    pub(crate) warnings: Vec<String>,
 }
 
 /// Checks the options, and creates a view of the machine for each host and for this process, which must have no other thread.
@@ -48,6 +48,10 @@ pub(crate) fn prepare(options: &Options, job: &Job, owners: Owners, input: impl 
 
     let mut watch = MountWatch::open().map_err(|error| format!("can't read this machine's mounts: {error}"))?;
     let mut files = FileSystem::plan(job, &options.shares, logs)?;
+    let mut warnings = Vec::new();
+    if !files.is_shared(Path::new(&job.directory)) {
+        warnings.push(format!("{} is a system directory, so changes in it will not be kept", job.directory.display()));
+    }
     files.install(&installation);
     install_agents(options, &mut files)?;
     let setup = options.setup.as_deref().map(|script| describe_setup(script, job, &mut files)).transpose()?;
@@ -61,7 +65,10 @@ pub(crate) fn prepare(options: &Options, job: &Job, owners: Owners, input: impl 
     drop(owners);
 
     installation.check(options)?;
-    let (cib, warnings) = draft.map(Draft::validate).transpose()?.unzip();
+    let (cib, report) = draft.map(Draft::validate).transpose()?.unzip();
+    if let Some(report) = report.filter(|report| !report.is_empty()) {
+        warnings.push(format!("crm_verify warns about --cib:\n{report}"));
+    }
 
     let plan = Plan {
         home: Path::new(HOME),
@@ -74,7 +81,7 @@ pub(crate) fn prepare(options: &Options, job: &Job, owners: Owners, input: impl 
         remotes: options.remotes.into(),
         has_quorum_device: options.qdevice,
     };
-    Ok(Prepared { recipe: Recipe { plan, stores, cib, setup }, watch, warnings: warnings.unwrap_or_default() })
+    Ok(Prepared { recipe: Recipe { plan, stores, cib, setup }, watch, warnings })
 }
 
 fn install_agents(options: &Options, files: &mut FileSystem) -> Result<()> {

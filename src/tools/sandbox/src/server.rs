@@ -103,8 +103,8 @@ fn run(options: &Options, caller: Caller, owners: Owners) -> Reply {
 
     let Prepared { mut recipe, watch, warnings } = prepare(options, &job, owners, Input { file: &input, launcher })?;
     watch_machine(launcher, watch);
-    if !warnings.is_empty() {
-        say(&format!("crm_verify warns about --cib:\n{warnings}"));
+    for warning in &warnings {
+        say(warning);
     }
     let trial = options.trial.as_deref().zip(recipe.cib.as_mut());
     let trial = trial.map(|(resource, cib)| Trial::prepare(cib, resource, options)).transpose()?;
@@ -120,7 +120,7 @@ fn run(options: &Options, caller: Caller, owners: Owners) -> Reply {
         return trial.run(cluster, &output, report);
     }
     cluster.start()?;
-    if options.cib.is_some() {
+    if options.cib.is_some() || options.fence_agent.is_some() || options.remotes > 0 {
         let problems = status::describe_problems(&status::read(&cluster.nodes)?);
         if !problems.is_empty() {
             say(&format!("the cluster has started with problems:{problems}"));

@@ -18,10 +18,20 @@ const COROSYNC: &str = "quorum";
 const PACEMAKER: &str = "pacemakerd";
 const REMOTE: &str = "lrmd";
 
+/// How long a complete ring may be without quorum.
+const QUORUM_TIMEOUT: Duration = Duration::from_secs(15);
+
 impl Nodes {
     /// Waits until each node's ring has the nodes that it can reach.
     pub(crate) fn await_rings(&self, timeout: Duration) -> Result<()> {
         self.retry(timeout, || self.check_rings())
+    }
+
+    /// Waits until a complete ring has quorum, which can take a quorum device's vote.
+    pub(crate) fn await_quorum(&self) -> Result<()> {
+        self.retry(QUORUM_TIMEOUT, || self.run(0, TOOL_TIMEOUT, "corosync-quorumtool -s").map(drop)).map_err(|reason| {
+            format!("the cluster has no quorum; make corosync.conf's expected_votes fit --nodes: {reason}")
+        })
     }
 
     /// Waits until each node's CIB shows the nodes that it can reach as joined.

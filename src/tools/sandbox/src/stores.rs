@@ -102,7 +102,7 @@ impl Stores {
                 }
                 Step::Own { place, name } => mount::bind(&join(&store.join("own"), name), &join(&root, place)),
                 Step::Alias { place, source } => mount::bind(&join(&root, source), &join(&root, place)),
-                Step::Common { place } => mount::bind(place, &join(&root, place)),
+                Step::Common { place } => bind_or_copy(place, &join(&root, place)),
                 Step::Terminals { place } => mount_terminals(&join(&root, place)),
             }?;
         }
@@ -132,6 +132,15 @@ impl Stores {
 
 fn locate(directory: &str, number: usize) -> PathBuf {
     Path::new(directory).join(number.to_string())
+}
+
+/// Mounts a path of the machine. The kernel refuses that once the machine has removed or replaced it, but a file is still readable.
+fn bind_or_copy(source: &Path, target: &Path) -> io::Result<()> {
+    match mount::bind(source, target) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound && source.is_file() => fs::copy(source, target).map(drop),
+        Err(error) if error.kind() == io::ErrorKind::NotFound && source.exists() => Ok(()),
+        outcome => outcome,
+    }
 }
 
 /// Copies paths from one directory to another, with their owners and with an overlay's marks.

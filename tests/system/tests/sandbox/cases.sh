@@ -181,6 +181,13 @@ case_life_cycle() {
   systole-sandbox down "$SYSTOLE_SANDBOX"
   fails 125 'you have no sandbox' systole-sandbox nodes
 
+  # An interrupted start frees the name.
+  echo 'touch begun; sleep 1000' >hangs.sh
+  systole-sandbox up "$SYSTOLE_SANDBOX" --corosync-only --setup hangs.sh --owner $$ &
+  eventually '[ -e begun ]'
+  kill $!
+  eventually "! grep $SYSTOLE_SANDBOX /proc/net/unix"
+
   sleep 1000 &
   systole-sandbox up "$SYSTOLE_SANDBOX" --corosync-only --owner $!
   kill -KILL $!

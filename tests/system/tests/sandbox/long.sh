@@ -42,6 +42,7 @@ case_broken_agents() {
   fails 1 'has left a process: sleep' try left-process
   fails 1 'stopped already' try second-stop
   fails 1 'still reports the promoted role' try idle-demote promotable
+  fails 1 'switchover  FAILED' try failing-demote promotable
 }
 
 case_fixtures() {
@@ -144,6 +145,8 @@ case_broken_cluster() {
   sed 's/provider="heartbeat" type="Dummy"/provider="sandbox" type="hopeless"/' sandbox/dummy.xml >hopeless.xml
   fails 125 'has fenced n1' systole-sandbox --nodes 2 --agent hopeless --cib hopeless.xml --on client -- true
   fails 0 'app does not run, and its agent ocf:sandbox:hopeless is not installed' systole-sandbox --nodes 2 --cib hopeless.xml -- true
+
+  fails 125 'has no quorum' systole-sandbox --corosync-only --corosync-set quorum.expected_votes=3 -- true
 
   mkdir "/dev/shm/logs-$$"
   systole-sandbox --corosync-only --logs "/dev/shm/logs-$$" -- sh -c 'kill -ABRT "$(cat /run/corosync.pid)"; sleep 2'

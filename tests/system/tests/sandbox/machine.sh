@@ -192,10 +192,11 @@ case_shares() {
 case_named() {
   mkdir "$real/package"
   echo old | tee "$real"/package/{kept,replaced,removed}
+  echo old >"$real/shared"
   mount_disk "$real/other" other
   give
   order() { setpriv --reuid="$user" --regid="$user" --clear-groups systole-sandbox --name "machine-$$" "$@"; }
-  setpriv --reuid="$user" --regid="$user" --clear-groups systole-sandbox up "machine-$$" "${options[@]}" --owner $$
+  setpriv --reuid="$user" --regid="$user" --clear-groups systole-sandbox up "machine-$$" "${options[@]}" --owner $$ --share "$real/shared"
 
   order run n1 sh -ec "cat $real/package/*; echo new >$real/package/kept"
   order fill n1
@@ -205,11 +206,13 @@ case_named() {
   echo new >"$real/package/replaced.new"
   mv "$real/package/replaced.new" "$real/package/replaced"
   rm "$real/package/removed"
+  sed -i s/old/new/ "$real/shared"
   umount "$real/other"
   await /tmp/other.released
 
   order reset
   [ "$(order run n1 cat "$real"/package/{kept,replaced} | xargs) $(cat "$real/package/kept")" = "old new old" ]
+  [ "$(order run n1 cat "$real/shared")" = old ]
 
   # Each user has names of their own.
   fails 125 'you have no sandbox' setpriv --reuid=1 --regid=1 --clear-groups systole-sandbox --name "machine-$$" nodes

@@ -159,7 +159,9 @@ impl<'a> Judge<'a> {
         };
         flaw.map_or(Ok(()), Err)?;
 
-        let has_failed = status != "0" && action != "monitor";
+        // A monitor may find nothing where nothing is meant to work, as in a probe or after a crash.
+        let has_failed =
+            if action == "monitor" { !is_active && self.working.contains_key(&node) } else { status != "0" };
         if has_failed {
             self.failures.push(format!("{action} on {name} has exited with {status}"));
         }
@@ -225,6 +227,10 @@ mod tests {
 
     /// Judges events that are separated by commas. n1 may lose its power.
     fn judge(promoted_max: Option<usize>, events: &str) -> Result<()> {
+        list_failures(promoted_max, events).map(drop)
+    }
+
+    fn list_failures(promoted_max: Option<usize>, events: &str) -> Result<Vec<String>> {
         let subject = Subject {
             id: "db".to_owned(),
             top: "db".to_owned(),
@@ -237,7 +243,8 @@ mod tests {
         let names = ["n1", "n2"].map(str::to_owned);
         let mut judge = Judge::new(&subject, &names);
         judge.allow_loss_of(0);
-        events.split(',').try_for_each(|event| judge.handle_event(event))
+        events.split(',').try_for_each(|event| judge.handle_event(event))?;
+        Ok(judge.failures)
     }
 
     #[test]
@@ -259,6 +266,16 @@ mod tests {
         assert_eq!(
             judge(Some(1), &format!("{promoted}, begin n2 promote")),
             Err("db is promoted on n1 and n2 at once".to_owned())
+        );
+    }
+
+    #[test]
+    fn a_monitor_only_fails_where_the_resource_has_worked() {
+        let started = "end n1 monitor 7 7, begin n1 start, end n1 start 0 0";
+        assert_eq!(list_failures(None, &format!("{started}, end n1 crash 0 7, end n1 monitor 7 7")), Ok(vec![]));
+        assert_eq!(
+            list_failures(None, &format!("{started}, end n1 monitor 1 1")),
+            Ok(vec!["monitor on n1 has exited with 1".to_owned()])
         );
     }
 

@@ -180,6 +180,9 @@ impl<'a> Run<'a> {
         }
 
         self.await_successor()?;
+        if let Some(failure) = self.judge.failures().first() {
+            return Err(format!("{failure}, before any fault"));
+        }
         let name = self.cluster.nodes.names()[node].clone();
         let instances = if self.subject.is_clone { self.judge.serving().count() } else { 1 };
         let begin = self.disturb(step, node)?;
@@ -188,16 +191,23 @@ impl<'a> Run<'a> {
             Step::Switchover => judge.claim(node) < Role::Promoted && is_serving(judge),
             _ => judge.claim(node) == Role::Stopped && is_serving(judge),
         })?;
-        let mut remark = format!("from {name} to {}", self.describe_serving());
+        let route = format!("from {name} to {}", self.describe_serving());
+
+        // The cluster recovers from a failed demotion with a stop. But in these steps, nothing has harmed the primary.
+        if matches!(step, Step::Move | Step::Standby | Step::Switchover)
+            && let Some(failure) = self.judge.failures().iter().find(|failure| failure.starts_with("demote"))
+        {
+            return Err(failure.clone());
+        }
 
         // The return of the node must do no harm, either.
         self.undo(step, node)?;
         self.await_goal(Instant::now(), is_serving)?;
-        let prevents_return = |failure: &&String| failure.starts_with("start") || failure.starts_with("stop");
-        if let Some(failure) = self.judge.failures().iter().find(prevents_return) {
-            remark = format!("{remark}; {failure}");
-        }
-        Ok((time, remark))
+        Ok(match self.judge.failures() {
+            [] => (time, route),
+            [failure] => (time, format!("{route}; {failure}")),
+            [failure, others @ ..] => (time, format!("{route}; {failure}, and {} more", others.len())),
+        })
     }
 
     fn describe_serving(&self) -> String {
@@ -261,7 +271,8 @@ impl<'a> Run<'a> {
         let Some(promoted_max) = self.subject.promoted_max else { return Ok(()) };
         let attribute = promotion_attribute(&self.subject.id);
 
-        while !self.is_quiet() {
+        let begin = Instant::now();
+        while !self.is_quiet() && self.judge.failures().is_empty() && begin.elapsed() < TIMEOUT {
             let text = self.cluster.nodes.ask("cibadmin --query")?;
             let cib = Document::parse(&text, Limits::default()).map_err(|error| error.to_string())?;
             let pairs = cib.walk(cib.root()).nodes().filter(|pair| cib.attribute(*pair, "name") == Some(&attribute));
