@@ -93,7 +93,7 @@ pub struct Options {
     #[arg(long, value_name = "FILE", requires = "trial")]
     pub(crate) junit: Option<PathBuf>,
     /// With `up`: end the sandbox when this process exits [default: the caller]
-    #[arg(long, value_name = "PID", requires = "name", value_parser = value_parser!(i32).range(1..))]
+    #[arg(long, value_name = "PID", requires = "name", value_parser = value_parser!(u32).range(1..))]
     pub(crate) owner: Option<u32>,
     /// The name after `up`.
     #[arg(long = "up", value_name = "NAME", hide = true, conflicts_with = "command", value_parser = check_name)]
