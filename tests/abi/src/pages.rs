@@ -1,6 +1,9 @@
-//! Checks the manual pages: groff reports no errors, each program has a page, and none of the reference's pages is missing.
+//! Checks the manual pages: groff reports no errors, each program has a page with the options of its help, and none of the
+//! reference's pages is missing.
 
+use crate::gaps::programs::{options_in, read_help};
 use std::{
+    collections::BTreeSet,
     fs,
     path::{Path, PathBuf},
     process::Command,
@@ -10,6 +13,7 @@ use xtask::{
     layout::{self, Layout},
     pages::ProgramPage,
     run,
+    stage::Stage,
 };
 
 /// Packages of the reference whose daemon or libraries Systole replaces.
@@ -33,6 +37,49 @@ pub fn check_programs(root: &Path) -> Result<()> {
         }
     }
     Ok(())
+}
+
+/// Returns a line for each option that only a program's help or only its page has. Tools that share an executable may leave common
+/// options to that one's page.
+pub fn compare_with_help(stage: &Stage) -> Result<Vec<String>> {
+    let mut faults = Vec::new();
+    for executable in layout::programs().chain(families::programs()) {
+        let common = options_on_page(&ProgramPage::find(executable)?.read()?);
+        let has_links = !layout::links(executable).is_empty();
+
+        for program in layout::names(executable).skip(has_links.into()) {
+            let (help, page) =
+                (options_in_help(stage, program)?, options_on_page(&ProgramPage::find(program)?.read()?));
+            let undescribed = help.iter().filter(|option| !page.contains(*option) && !common.contains(*option));
+            faults.extend(undescribed.map(|option| format!("{program}: the page lacks {option}")));
+            faults.extend(page.difference(&help).map(|option| format!("{program}: the help lacks {option}")));
+        }
+    }
+    Ok(faults)
+}
+
+/// Returns the options of a program and of its subcommands.
+fn options_in_help(stage: &Stage, program: &str) -> Result<BTreeSet<String>> {
+    let help = read_help(stage, program, &["--help"])?;
+    let mut options = options_in(&help);
+
+    let commands = help.lines().skip_while(|line| *line != "Commands:").skip(1).take_while(|line| !line.is_empty());
+    for command in commands.filter_map(|line| line.strip_prefix("  ")?.split(' ').next()) {
+        if command.starts_with(char::is_lowercase) && program == layout::VIEWER {
+            options.extend(options_in(&read_help(stage, program, &[command, "--help"])?));
+        }
+    }
+    Ok(options)
+}
+
+/// Returns the options in the tags of a page's paragraphs.
+fn options_on_page(page: &str) -> BTreeSet<String> {
+    let plain = ["\\fB", "\\fI", "\\fR", "\\fP", "\\&", "\\", "\""]
+        .iter()
+        .fold(page.to_owned(), |text, markup| text.replace(markup, ""));
+    let lines: Vec<&str> = plain.lines().collect();
+    let tags = lines.windows(2).filter(|pair| pair[0].starts_with(".TP") || pair[0] == ".TQ").map(|pair| pair[1]);
+    tags.flat_map(|tag| tag.split([' ', ',', '|', '['])).flat_map(options_in).collect()
 }
 
 /// Installs all pages in a separate folder. Returns the folder that stands for `/`.

@@ -39,6 +39,7 @@ fn tests() -> Vec<Test> {
         Test::new("licences", |_| none_of(&licences::find_gpl_texts()?)),
         Test::new("pages/no-warnings", |_| none_of(&pages::groff_warnings(&pages::install_all()?)?.1)),
         Test::new("pages/one-for-each-program", |_| pages::check_programs(&pages::install_all()?)),
+        Test::new("pages/options-of-the-help", |stage| none_of(&pages::compare_with_help(stage)?)),
         Test::new("pages/one-for-each-of-upstreams", |_| none_of(&pages::missing(&pages::install_all()?)?)),
     ];
     for library in layout::libraries() {

@@ -2,7 +2,7 @@
 //!
 //! Whatever cannot be read or run is an error, so an empty list means that everything was compared.
 
-mod programs;
+pub(crate) mod programs;
 
 use crate::facts::{self, Checker, Fact, Facts, stored};
 use harness::abi;

@@ -57,6 +57,11 @@ pub(super) fn find_gaps(root: &Path, version: &str, stage: &Stage) -> Result<Vec
     Ok(gaps)
 }
 
+/// Returns what a staged program prints for these arguments.
+pub(crate) fn read_help(stage: &Stage, name: &str, arguments: &[&str]) -> Result<String> {
+    Ok(Stack::Systole(stage, Release::KNOWN[Release::KNOWN.len() - 1]).run(name, arguments)?.1)
+}
+
 fn list_programs(root: &Path) -> Result<BTreeSet<String>> {
     let mut names = BTreeSet::new();
     for directory in ["usr/bin", "usr/sbin"].map(|directory| root.join(directory)) {
@@ -150,7 +155,7 @@ impl Stack<'_> {
 }
 
 /// Returns the options with which lines of a help begin, and those in brackets. Descriptions also name other programs' options.
-fn options_in(help: &str) -> BTreeSet<String> {
+pub(crate) fn options_in(help: &str) -> BTreeSet<String> {
     let mut options = BTreeSet::new();
     for line in help.lines() {
         let words = line.split([' ', '\t', ',', '|']).filter(|word| !word.is_empty());

@@ -216,7 +216,7 @@ impl Arguments {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::{options_of, parse};
+    use crate::base::parse;
 
     fn parsed(line: &str) -> Arguments {
         let words: Vec<String> = format!("crm_simulate {line}").split(' ').map(str::to_owned).collect();
@@ -233,17 +233,6 @@ mod tests {
         assert!(request.sections.scores && request.sections.is_quiet);
         assert_eq!(request.date.as_deref(), Some("2005-020"));
         assert_eq!(request.sections.depth, Depth::Plan);
-    }
-
-    #[test]
-    fn manual_page_has_all_options() {
-        let page = include_str!("../../../../../man/crm_simulate.8").replace('\\', "");
-        for option in options_of::<Arguments>().get_arguments().filter(|option| !option.is_hide_set()) {
-            let name = format!("--{}", option.get_long().unwrap_or_default());
-            let is_described =
-                |line: &str| line.starts_with(".B") && line.split([' ', ',', '=', '"']).any(|word| word == name);
-            assert!(page.lines().any(is_described), "crm_simulate(8) lacks {name}");
-        }
     }
 
     #[test]
