@@ -62,7 +62,7 @@ impl Tool for Arguments {
             Arguments { name: true, .. } | Arguments { name_for_id: Some(0), .. } => show_name(None, output, release),
             Arguments { name_for_id: id @ Some(_), .. } => show_name(id, output, release),
             Arguments { cluster_id: true, .. } => show_id(output, release),
-            Arguments { list: true, .. } => show_nodes(output, release),
+            Arguments { list: true, .. } => show_nodes(output),
             Arguments { partition: true, .. } => show_partition(output, release),
             Arguments { quorum: true, .. } => show_quorum(output, release),
             Arguments { remove: Some(node), force: true, .. } => remove(&node, output, release),
@@ -105,8 +105,8 @@ fn name_of(node: &KnownNode) -> &str {
 }
 
 /// Returns the wanted nodes in the order of their names, and adds them to a document.
-fn list(is_wanted: fn(&KnownNode) -> bool, output: &mut Output, release: Release) -> Outcome<Vec<KnownNode>> {
-    let mut nodes = KnownNode::listed_in(&query(nodes::list(release))?);
+fn list(is_wanted: fn(&KnownNode) -> bool, output: &mut Output) -> Outcome<Vec<KnownNode>> {
+    let mut nodes = cluster::nodes::connect()?.nodes().or_fail("No answer from the controller")?;
     nodes.retain(is_wanted);
     nodes.sort_by(|one, other| core_status::sort::compare_names(name_of(one), name_of(other)));
     output.xml(|markup| {
@@ -124,16 +124,15 @@ fn list(is_wanted: fn(&KnownNode) -> bool, output: &mut Output, release: Release
     Ok(nodes)
 }
 
-fn show_nodes(output: &mut Output, release: Release) -> Outcome {
-    for node in list(|_| true, output, release)? {
+fn show_nodes(output: &mut Output) -> Outcome {
+    for node in list(|_| true, output)? {
         output.line(format_args!("{} {} {}", node.id, name_of(&node), node.state.as_deref().unwrap_or_default()));
     }
     Ok(())
 }
 
 fn show_partition(output: &mut Output, release: Release) -> Outcome {
-    let names: String =
-        list(KnownNode::is_member, output, release)?.iter().flat_map(|node| [name_of(node), " "]).collect();
+    let names: String = list(KnownNode::is_member, output)?.iter().flat_map(|node| [name_of(node), " "]).collect();
     output.line(if release.has(NodeToolHasFormats) { names.trim_end() } else { &names });
     Ok(())
 }

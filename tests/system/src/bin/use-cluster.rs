@@ -1,6 +1,7 @@
 //! Runs each operation of `cluster-client` on n1 of a sandbox with three nodes, and panics unless it has its effect.
 
 use cluster_client::{Cluster, Error, Lifetime, Section, Status, Watch};
+use pacemaker_client::{controller, launcher};
 use std::{process::Command, time::Duration};
 use tokio::time::timeout;
 
@@ -19,6 +20,7 @@ async fn main() -> Result<(), Error> {
     cluster.configure(Section::Resources, WEB).await?;
     cluster.configure(Section::Resources, DB).await?;
 
+    ask_daemons(&cluster.wait_until_idle().await?).await.expect("the daemons answer");
     place_resources(&cluster).await?;
     change_nodes(&cluster).await?;
     clean_up(&cluster).await?;
@@ -33,6 +35,18 @@ fn shell(script: &str) {
 async fn await_status(watch: &mut Watch, is_wanted: impl Fn(&Status) -> bool) {
     let wait = async { while !is_wanted(&watch.next().await.expect("an item").expect("a status")) {} };
     timeout(PATIENCE, wait).await.expect("the wanted status");
+}
+
+/// Compares what the controller and pacemakerd say with the status.
+async fn ask_daemons(status: &Status) -> Result<(), pacemaker_client::Error> {
+    let mut controller = controller::AsyncClient::connect(PATIENCE).await?;
+    assert_eq!(Some(controller.ping(None).await?.host), status.dc);
+    assert_eq!(controller.describe(Some(2)).await?.map(|node| node.name).as_deref(), Some("n2"));
+    assert_eq!(controller.nodes().await?.iter().filter(|node| node.is_member()).count(), status.nodes.len());
+
+    let health = launcher::AsyncClient::connect("use-cluster", PATIENCE).await?.health().await?;
+    assert!(health.describe().contains("running"), "{}", health.describe());
+    Ok(())
 }
 
 async fn place_resources(cluster: &Cluster) -> Result<(), Error> {
