@@ -100,7 +100,7 @@ mod tests {
         let all = scenarios("clusters").unwrap();
         let names = |word| select(&all, word).iter().map(Case::full_name).collect::<Vec<_>>();
 
-        assert_eq!(tests("stacks").unwrap().len(), 58);
+        assert_eq!(tests("stacks").unwrap().len(), 54);
         assert_eq!(names("ffa"), ["stacks-devices-debian+fencer,debian+fencer,systole"]);
         assert_eq!(names("waits-rra"), names("waits-debian,debian,systole"));
         assert_eq!(names("waits-rrr"), ["waits-debian,debian,debian"]);

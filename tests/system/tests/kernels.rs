@@ -3,5 +3,5 @@
 use system_tests::kernels;
 
 fn main() -> std::process::ExitCode {
-    harness::Program { set_up: kernels::set_up, width: harness::trials::WIDTH }.run(kernels::tests())
+    harness::Program { set_up: kernels::set_up, width: 3 }.run(kernels::tests())
 }

@@ -62,6 +62,8 @@ pub(super) struct Part {
     /// The suite's name for its main part, or else `suite/part`.
     pub(super) name: &'static str,
     pub(super) set: Set,
+    /// Whether it only has tests of its suite's main part, so that a release need not repeat it.
+    is_excerpt: bool,
     pub(super) needs: Needs,
     /// Its usual duration on two idle CPUs.
     pub(super) minutes: u64,
@@ -79,6 +81,10 @@ impl Part {
         self.name.split_once('/').map_or(self.name, |(suite, _)| suite)
     }
 
+    pub(super) fn belongs_to(&self, set: Set) -> bool {
+        self.set <= set && !(self.is_excerpt && set == Set::Release)
+    }
+
     /// Returns the name of its logs and of its result.
     pub(super) fn file_name(&self) -> String {
         self.name.replace('/', "-")
@@ -86,7 +92,9 @@ impl Part {
 
     fn parse(paragraph: usize, row: &'static str, command: &'static str) -> Option<Part> {
         let [name, set, needs, minutes, purpose] = cells(row).collect::<Vec<_>>().try_into().ok()?;
+        let is_excerpt = set == "ci-only";
         let set = match set {
+            "ci-only" => Set::Ci,
             "-" => Set::ByName,
             "release" => Set::Release,
             _ => Set::named(set)?,
@@ -115,7 +123,7 @@ impl Part {
             _ => return None,
         };
         let (minutes, arguments) = (minutes.parse().ok()?, words.collect());
-        Some(Part { name, set, needs, minutes, purpose, defaults, start, arguments, paragraph })
+        Some(Part { name, set, is_excerpt, needs, minutes, purpose, defaults, start, arguments, paragraph })
     }
 }
 

@@ -55,7 +55,7 @@ pub fn run(name: &str) -> Result<()> {
 pub fn print_results() -> Result<()> {
     let results = Results::of_sources()?;
     println!("{HEADING}");
-    for part in list::all().iter().filter(|part| part.set <= Set::Release) {
+    for part in list::all().iter().filter(|part| part.belongs_to(Set::Release)) {
         println!("{}", results.newest(&part.file_name()).unwrap_or_else(|| format!("{:24}  not run", part.name)));
     }
     Ok(())

@@ -27,7 +27,7 @@ pub(super) fn select(name: &str, only: &str) -> Result<Vec<Chosen>> {
 
 /// Returns the set's parts whose names contain a word of `only`.
 fn of_set(set: Set, only: &str) -> Result<Vec<Chosen>> {
-    let is_wanted = |part: &Part| part.set <= set && settings::selects(only, part.name);
+    let is_wanted = |part: &Part| part.belongs_to(set) && settings::selects(only, part.name);
     let chosen: Vec<Chosen> = list::all().into_iter().filter(is_wanted).map(Chosen::whole).collect();
     if chosen.is_empty() {
         return Err(format!("no part of this set has `{only}` in its name; make suites lists them"));
@@ -120,5 +120,7 @@ mod tests {
         assert_eq!(names("check", "lint"), ["lint/format"]);
         assert_eq!(names("ci", "clippy"), ["lint/clippy"]);
         assert!(select("check", "clippy").is_err());
+        assert_eq!(names("ci", "parity"), ["parity/sample"]);
+        assert_eq!(names("release-check", "parity"), ["parity", "parity/alone"]);
     }
 }

@@ -20,21 +20,23 @@ pub const SAMPLE: [&str; 4] = [
 /// Number of violated guarantees that are shown for one fault.
 const SHOWN: usize = 10;
 
-/// Returns the names of all tests. Rings without Systole are the controls.
+/// Returns the names of all tests. Each network meets a pair, a larger ring and a mixed one, and each size of ring several networks.
+/// Rings without Systole run only as the control of a failed test.
 #[must_use]
 pub fn all_names() -> Vec<String> {
     let mut names = Vec::new();
     let mut add = |rings: &str, words: &str| names.extend(rings.split(' ').map(|ring| format!("ring,{ring},{words}")));
 
-    for network in ["knet", "udpu", "knet,two-links", "knet,crypto"] {
-        add("uu us ss uuu uus uss sss uuuuu uusss", &format!("{network},all"));
-    }
-    add("uut st ts ust uts", "knet,crypto,two-links,all");
+    add("uusss uus sss us", "knet,all");
+    add("uusss sss us", "udpu,all");
+    add("uus ss", "knet,two-links,all");
+    add("uss ss", "knet,crypto,all");
+    add("ust uts ts", "knet,crypto,two-links,all");
     for transport in ["knet", "udpu"] {
-        add("uuu uus uss sss", &format!("{transport},ipv6,traffic,crash,split"));
+        add("uus uss", &format!("{transport},ipv6,traffic,crash,split"));
     }
     for model in COMPRESSIONS {
-        add("uu us uss", &format!("knet,crypto,{model},traffic,crash,split"));
+        add("uss", &format!("knet,crypto,{model},traffic,crash,split"));
     }
     names
 }

@@ -27,11 +27,11 @@ impl Trial {
     }
 }
 
-/// Returns all trials. Clusters of only Debian's daemons are the controls.
+/// Returns all trials. Debian's daemons alone run only as the control of a failed one.
 #[must_use]
 pub fn all_trials() -> Vec<Trial> {
     let executor = DEBIAN.with(Part::EXECUTOR);
-    let pairs = [&[DEBIAN; 2][..], &[DEBIAN, SYSTOLE], &[SYSTOLE; 2], &[SYSTOLE, DEBIAN]];
+    let pairs = [&[DEBIAN, SYSTOLE][..], &[SYSTOLE; 2], &[SYSTOLE, DEBIAN]];
     let remotes = |clusters, steps| Trial { quorum: TWO_NODES, ..Trial::new("stacks-remotes", clusters, steps) };
     let qdevice = Trial::new("stacks-qdevice", &[&[OUR_COROSYNC; 2], &[DEBIAN, OUR_COROSYNC]], &QDEVICE);
 
@@ -40,7 +40,7 @@ pub fn all_trials() -> Vec<Trial> {
     let busy = |name, size, steps| Trial { settings, ..Trial::new(name, &[&vec![SYSTOLE; size]], steps) };
     vec![
         Trial::new("stacks-servers", &[&[executor; 3], &[DEBIAN, DEBIAN, executor]], &SERVERS),
-        Trial::new("stacks-sessions", &[&[DEBIAN_13; 3], &[SYSTOLE_13; 3]], &SESSIONS),
+        Trial::new("stacks-sessions", &[&[SYSTOLE_13; 3]], &SESSIONS),
         Trial { quorum: DEVICE, ..qdevice },
         remotes(&pairs, &REMOTES),
         remotes(&[&[SYSTOLE_13; 2], &[DEBIAN_13, SYSTOLE_13], &[SYSTOLE_13, DEBIAN_13]], &REMOTES),

@@ -7,7 +7,7 @@ use testkit::cluster::{Cluster, Members, describe};
 use xtask::{Result, layout, stage::Stage};
 
 /// Number of trials that run at the same time. They mostly wait.
-pub const WIDTH: usize = 3;
+pub const WIDTH: usize = 5;
 
 /// Starts the hosts of a trial. The text is a name for its log directory.
 pub type Start = fn(&str, &Trial, &Members, &Stage) -> Result<Cluster>;

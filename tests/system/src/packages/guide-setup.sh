@@ -6,11 +6,8 @@ cp -r "$1" /srv/systole
 find /var/lib/apt/lists /etc/apt/sources.list.d -type f -delete
 echo "deb [trusted=yes] file:$0 ./" > /etc/apt/sources.list
 apt-get update -q -o APT::Sandbox::User=root
-dpkg --purge --force-depends fence-agents ipmitool
+dpkg --purge --force-depends fence-agents ipmitool corosync-qdevice corosync-qnetd
 
 # The hosts have no sshd. The test delivers what this `scp -p FILE HOST:PATH` leaves.
 printf '%s\n' '#!/bin/sh' 'cp -p "$2" /run/scp-file && echo "$3" > /run/scp-target' > /usr/local/bin/scp
 chmod 755 /usr/local/bin/scp
-
-# Debian's packages start their daemons when they are installed.
-systemctl start corosync pacemaker

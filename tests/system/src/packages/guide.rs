@@ -1,8 +1,8 @@
-//! Follows the guides to the first cluster and to the libraries, word for word, on two systems with systemd.
+//! Follows the guides, word for word, on two systems with systemd.
 //!
 //! The word after `sh` in a block's first line says where its commands run. A `text` block has all that the commands before it
 //! print, and they are repeated until they do. The node with the address loses its power before the first block for the `survivor`.
-//! Debian's fence agent switches the nodes through simulated IPMI controllers.
+//! Debian's fence agent switches the nodes through simulated IPMI controllers. The `arbiter` is a system on the `client`'s host.
 
 use super::migration::{retry_until_ok, run_on, to_text};
 use std::{
@@ -23,9 +23,6 @@ use testkit::{
 };
 use xtask::deb::{Audience, pack, repository, run_script};
 use xtask::{Result, generation::OLDER, layout, packages, stage::Stage};
-
-/// The pages in `docs/guide`, in the order in which a user follows them.
-const PAGES: [&str; 2] = ["first-cluster.md", "libraries.md"];
 
 /// Prepares a system, with stand-ins for what virtual hosts lack.
 const SET_UP: &str = include_str!("guide-setup.sh");
@@ -74,9 +71,13 @@ fn with_alternative_first(page: &str) -> Option<String> {
     Some([installation, alternative, rest].concat())
 }
 
+fn read_page(name: &str) -> Result<String> {
+    fs::read_to_string(layout::root().join("docs/guide").join(name)).map_err(to_text)
+}
+
 /// Returns the shell commands of a page in `docs/guide`, block by block.
 pub(super) fn read_commands(name: &str) -> Result<Vec<String>> {
-    let page = fs::read_to_string(layout::root().join("docs/guide").join(name)).map_err(to_text)?;
+    let page = read_page(name)?;
     Ok(blocks(&page).iter().filter(|block| block.language == "sh").map(|block| block.text.to_owned()).collect())
 }
 
@@ -93,10 +94,38 @@ fn comparable(output: &str) -> Vec<String> {
     lines.map(|line| line.split_whitespace().map(mask).collect::<Vec<_>>().join(" ")).collect()
 }
 
-/// Runs all blocks of the pages with packages of the staged files. The error names the block that fails.
-pub(crate) fn follow(stage: &Stage) -> Result<()> {
+/// Follows the guides to the first cluster and to the libraries.
+pub(crate) fn follow_first_steps(stage: &Stage) -> Result<()> {
+    with_reader("guide", stage, |reader| {
+        let first = with_alternative_first(&read_page("first-cluster.md")?);
+        reader.follow_page(&first.ok_or("the guide lacks its set-up without pcs")?)?;
+        reader.follow_page(&read_page("libraries.md")?)?;
+
+        reader.lost.get().ok_or("no node has lost its power")?;
+        if reader.reboots.load(Ordering::Relaxed) != 1 {
+            return Err("the test of fencing has not rebooted exactly one node".to_owned());
+        }
+        [HAS_ADDRESS, RUNS_SYSTOLE].into_iter().try_for_each(|check| reader.run("survivor", check, &[]).map(drop))
+    })
+}
+
+/// Sets up the first cluster, and follows the guides to operating and troubleshooting it. They must get no node fenced.
+pub(crate) fn follow_operations(stage: &Stage) -> Result<()> {
+    with_reader("operations", stage, |reader| {
+        let first = read_page("first-cluster.md")?;
+        reader.follow_page(first.split_once("\n## 5.").ok_or("the guide lacks its step 5")?.0)?;
+
+        let reboots = reader.reboots.load(Ordering::Relaxed);
+        reader.follow_page(&read_page("operate.md")?)?;
+        reader.follow_page(&read_page("troubleshoot.md")?)?;
+        if reader.reboots.load(Ordering::Relaxed) == reboots { Ok(()) } else { Err("a node was fenced".to_owned()) }
+    })
+}
+
+/// Boots the systems with packages of the staged files, and supplies their power while `read` runs. `name` is that of a directory.
+fn with_reader(name: &str, stage: &Stage, read: impl FnOnce(&Reader<'_>) -> Result<()>) -> Result<()> {
     packages::for_check()?;
-    let folder = layout::target()?.join("guide");
+    let folder = layout::target()?.join(name);
     let archive = [folder.join("archive")];
     run_script(Command::new("sh"), include_str!("guide-archive.sh"), &archive)?;
     let packages = folder.join("packages");
@@ -105,12 +134,15 @@ pub(crate) fn follow(stage: &Stage) -> Result<()> {
         repository::write(&packages, &OLDER, &pack(stage, &packages, Audience::Tests)?, Audience::Tests)?,
     ];
     let lan = Lan::start(NODES + 1, 1, 0, &folder.join("disks")).map_err(to_text)?;
-    let mut reader = Reader { lan: &lan, nodes: Vec::new(), lost: OnceLock::new(), reboots: AtomicUsize::new(0) };
-    for node in 0..NODES {
-        let machine = lan.host(node).and_then(Machine::boot).map_err(to_text)?;
+    let boot = |host| -> Result<Machine> {
+        let machine = lan.host(host).and_then(Machine::boot).map_err(to_text)?;
         run_on(&machine, SET_UP, &arguments)?;
-        reader.nodes.push(Mutex::new(Some(machine)));
-    }
+        Ok(machine)
+    };
+    let nodes = (0..NODES).map(|node| Ok(Mutex::new(Some(boot(node)?)))).collect::<Result<_>>()?;
+    let reader =
+        Reader { lan: &lan, nodes, arbiter: boot(NODES)?, lost: OnceLock::new(), reboots: AtomicUsize::new(0) };
+    reader.run("both", "systemctl start corosync pacemaker # as Debian's packages do", &[])?;
     reader.run("client", include_str!("guide-ipmi.sh"), &archive)?;
     let (reader, (reading, end)) = (&reader, mpsc::channel::<()>());
     thread::scope(|scope| {
@@ -120,15 +152,10 @@ pub(crate) fn follow(stage: &Stage) -> Result<()> {
             }
             Ok(())
         });
-        let followed = PAGES.into_iter().try_for_each(|name| reader.follow_page(name));
+        let followed = read(reader);
         drop(reading);
         power.join().unwrap_or_else(|_| Err("the power supply has crashed".to_owned())).and(followed)
-    })?;
-    reader.lost.get().ok_or("no node has lost its power")?;
-    if reader.reboots.load(Ordering::Relaxed) != 1 {
-        return Err("the test of fencing has not rebooted exactly one node".to_owned());
-    }
-    [HAS_ADDRESS, RUNS_SYSTOLE].into_iter().try_for_each(|check| reader.run("survivor", check, &[]).map(drop))
+    })
 }
 
 /// Someone who follows the guide.
@@ -136,6 +163,7 @@ struct Reader<'a> {
     lan: &'a Lan,
     /// The system of each node, while it has power.
     nodes: Vec<Mutex<Option<Machine>>>,
+    arbiter: Machine,
     /// The node that the reader has turned off. It needs longer to boot than the rest of the guide.
     lost: OnceLock<usize>,
     reboots: AtomicUsize,
@@ -146,13 +174,12 @@ impl Reader<'_> {
         self.nodes[node].lock().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
-    fn follow_page(&self, name: &str) -> Result<()> {
-        let page = fs::read_to_string(layout::root().join("docs/guide").join(name)).map_err(to_text)?;
-        let page = with_alternative_first(&page).unwrap_or(page);
-        let blocks = blocks(&page);
+    /// Runs all blocks of a page. The error names the block that fails.
+    fn follow_page(&self, page: &str) -> Result<()> {
+        let blocks = blocks(page);
         for (index, block) in blocks.iter().enumerate() {
             let expected = blocks.get(index + 1).filter(|next| next.language == "text").map(|next| next.text);
-            self.follow(block, expected).map_err(|reason| format!("{name}: {reason}\nin:\n{}", block.text))?;
+            self.follow(block, expected).map_err(|reason| format!("{reason}\nin:\n{}", block.text))?;
         }
         Ok(())
     }
@@ -181,6 +208,9 @@ impl Reader<'_> {
     fn run(&self, place: &str, script: &str, arguments: &[PathBuf]) -> Result<String> {
         if place == "client" {
             return run_script(self.lan.host(NODES).map_err(to_text)?.command("sh"), script, arguments);
+        }
+        if place == "arbiter" {
+            return run_on(&self.arbiter, script, arguments);
         }
         let is_meant = |node: &usize| ["both", "survivor", &lan::host_name(*node)].contains(&place);
         let script = format!("cd /root\n{script}");

@@ -22,7 +22,8 @@ pub fn tests() -> Vec<Test> {
             tally.print_summary()
         }),
         Test::new("rpm", |_| rpm::check_rpm()),
-        Test::new("guides", guide::follow),
+        Test::new("guides", guide::follow_first_steps),
+        Test::new("operations", guide::follow_operations),
         Test::new("installations", layouts::run),
         Test::new("migration", migration::migrate),
         Test::new("debian-upgrade", migration::upgrade),

@@ -12,7 +12,7 @@ mod units;
 use super::{Step, TWO_NODES, Trial};
 use testkit::cluster::{DEBIAN, DEBIAN_13, Member, SYSTOLE, conf::NetworkSettings};
 
-/// Returns the trials of `make kernels`, the longest first. Clusters of only Debian's daemons are the controls.
+/// Returns the trials of `make kernels`, the longest first. Debian's daemons alone run only as the control of a failed one.
 #[must_use]
 pub fn kernel_trials() -> Vec<Trial> {
     let [debian, debian_13, systole] = [DEBIAN, DEBIAN_13, SYSTOLE].map(Member::with_kernel);
@@ -27,17 +27,15 @@ pub fn kernel_trials() -> Vec<Trial> {
     let pair = |name, member, steps: &[Step]| Trial { quorum: TWO_NODES, ..trial(name, &[&[member; 2]], steps) };
     let packaged = |name, members: &[Member], steps| Trial { settings: udpu, ..trial(name, &[members], steps) };
     vec![
-        trial("gfs2", &[&[debian; 3], &[systole; 3], &mixed], gfs2::STEPS),
-        pair("sick", debian, sick::STEPS),
+        trial("gfs2", &[&[systole; 3], &mixed], gfs2::STEPS),
         pair("sick", systole, &[sick::STEPS, sick::BEYOND_UPSTREAM].concat()),
-        pair("units", debian, units::STEPS),
         pair("units", systole, units::STEPS),
         packaged("standalone-12", &[debian; 2], packages::STANDALONE),
         packaged("standalone-13", &[debian_13; 2], packages::STANDALONE),
         packaged("heartbeat", &[debian], packages::HEARTBEAT),
-        trial("watchdog-alone", &[&[debian; 3], &[systole; 3]], failover::WATCHDOG),
-        trial("watchdog-disk", &[&[debian; 3], &[systole; 3]], failover::WATCHDOG_AND_DISK),
-        Trial { settings: two_links, ..trial("sctp", &[&[debian; 3], &mixed], failover::SCTP) },
+        trial("watchdog-alone", &[&[systole; 3]], failover::WATCHDOG),
+        trial("watchdog-disk", &[&[systole; 3]], failover::WATCHDOG_AND_DISK),
+        Trial { settings: two_links, ..trial("sctp", &[&mixed], failover::SCTP) },
         packaged("systemd", &[debian], packages::SYSTEMD),
         packaged("disks-handlers", &[systole; 2], packages::DRBD),
     ]

@@ -69,6 +69,14 @@ fn cache_of(scenario: &Scenario) -> Result<PathBuf> {
     Ok(layout::target()?.join(format!("parity-cache/{}/{:016x}", scenario.name.replace('/', "_"), hasher.finish())))
 }
 
+/// Returns whether a run differs from upstream's by nothing but the case's bug fixes.
+fn is_equal(case: &Case, scenario: &Scenario, ours: &str, upstream: &str) -> Result<bool> {
+    let constraints = Constraints::of(&configuration_of(scenario))?;
+    let [ours, upstream] = [ours, upstream].map(|timeline| Outcome::of(timeline, &constraints));
+    let Verdict { certain, doubtful } = Verdict::of(&ours, &[upstream], Standard::Equal);
+    Ok(certain.keys().chain(doubtful.keys()).all(|finding| case.bug_fixes.contains(&finding.as_str())))
+}
+
 impl Lab {
     /// Returns the programs of an installation of Systole, or upstream's.
     fn build(&self, scenario: &Scenario, stage: Option<&Stage>) -> Result<Build> {
@@ -174,22 +182,27 @@ impl Lab {
         Ok(findings)
     }
 
-    /// Returns the lineups that are compared with upstream.
+    /// Returns the lineups that are always compared with upstream.
     fn lineups_of(&self, case: &Case) -> Vec<Lineup> {
         match &self.lineups[..] {
-            [] if case.is_alone => vec![Lineup::Systole],
-            [] if case.is_mixed => vec![Lineup::SafeguardsOff, Lineup::Systole, Lineup::SystoleDc, Lineup::UpstreamDc],
-            [] => vec![Lineup::SafeguardsOff, Lineup::Systole],
+            [] if case.is_mixed && !case.is_alone => vec![Lineup::Systole, Lineup::SystoleDc, Lineup::UpstreamDc],
+            [] => vec![Lineup::Systole],
             chosen => chosen.iter().copied().filter(|lineup| *lineup != Lineup::Upstream).collect(),
         }
     }
 
     /// Runs a scenario on upstream and on each lineup. The error lists the findings.
     pub(super) fn examine(&self, case: &Case, scenario: &Scenario) -> Result<()> {
-        let lineups = self.lineups_of(case);
+        let mut lineups = self.lineups_of(case);
         let runs = [Lineup::Upstream].iter().chain(&lineups).map(|lineup| (*lineup, 0));
         let mut timelines = self.timelines(scenario, runs)?;
         let upstream = timelines.remove(0);
+
+        // If the safeguards have made no difference, a run without them would only repeat this one.
+        if self.lineups.is_empty() && !case.is_alone && !is_equal(case, scenario, &timelines[0], &upstream)? {
+            lineups.push(Lineup::SafeguardsOff);
+            timelines.push(self.timeline(scenario, Lineup::SafeguardsOff, 0)?);
+        }
 
         // With a step that fails, the scenario would no longer test what it is for.
         let mut report = Vec::new();
