@@ -15,6 +15,7 @@ mod failover;
 mod faults;
 mod fenced;
 mod growth;
+mod headlines;
 mod heartbeat;
 mod manual;
 mod memory;

@@ -1,13 +1,17 @@
-//! `make bench ONLY=figures`: renews the tables of the manual's page on performance, and their rows in the README.
+//! `make bench ONLY=figures`: renews the tables of the manual's page on performance, and the README's results.
 //!
 //! The page decides what is measured. The line above a table has its command, and a row's first cell names its figure.
 
-use super::table::Table;
+use super::{
+    headlines,
+    table::{Table, cells},
+};
 use std::{fs, process::Command};
 use xtask::{Result, layout, run};
 
 const PAGE: &str = "docs/reference/performance.md";
 const README: &str = "README.md";
+const CHART: &str = "docs/images/results.svg";
 
 /// The start of the line above a table.
 const CAPTION: &str = "`make bench ONLY=";
@@ -16,12 +20,6 @@ const CAPTION: &str = "`make bench ONLY=";
 fn command_in(line: &str) -> Option<(&str, &str)> {
     let (settings, _) = line.strip_prefix(CAPTION)?.split_once("` at commit ")?;
     Some(settings.split_once('/').unwrap_or((settings, "")))
-}
-
-/// Returns the cells of a line; none if it is no row.
-fn cells(line: &str) -> Vec<&str> {
-    let inner = line.strip_prefix("| ").and_then(|line| line.strip_suffix(" |"));
-    inner.map_or_else(Vec::new, |inner| inner.split(" | ").collect())
 }
 
 /// Returns a line with the new values of its figure, in as many cells as it had. `None` if the rows lack that figure.
@@ -43,10 +41,11 @@ fn renew_table(page: &str, command: (&str, &str), origin: &str, rows: &[[String;
     Ok(lines.join("\n") + "\n")
 }
 
-/// Returns the commit that is measured. Fails if other files than the two pages differ from it.
+/// Returns the commit that is measured. Fails if other files than those with results differ from it.
 fn commit() -> Result<String> {
     let git = |arguments: &[&str]| run::output(Command::new("git").current_dir(layout::root()).args(arguments));
-    let changed = git(&["status", "--porcelain", "--", &format!(":!{PAGE}"), &format!(":!{README}")])?;
+    let [page, readme, chart] = [PAGE, README, CHART].map(|file| format!(":!{file}"));
+    let changed = git(&["status", "--porcelain", "--", &page, &readme, &chart])?;
     if !changed.is_empty() {
         return Err(format!("the tables name a commit, so commit these changes first:\n{changed}"));
     }
@@ -68,11 +67,14 @@ pub(super) fn renew(measure: impl Fn(&str, &str) -> Result<Option<Table>>) -> Re
     for (part, figure) in page.lines().filter(|line| !line.contains(&commit)).filter_map(command_in) {
         let Some(table) = measure(part, figure)? else { continue };
         let (origin, rows) = (format!("{commit}: {}", table.method), table.rows());
-        write(PAGE, &renew_table(&read(PAGE)?, (part, figure), &origin, &rows)?)?;
-        let renew_line = |line: &str| renew_row(line, &rows).unwrap_or_else(|| line.to_owned()) + "\n";
-        write(README, &read(README)?.lines().map(renew_line).collect::<String>())?;
+        let page = renew_table(&read(PAGE)?, (part, figure), &origin, &rows)?;
+        write(PAGE, &page)?;
+
+        let headlines = headlines::read(&page)?;
+        write(README, &headlines::renew_table(&read(README)?, &headlines)?)?;
+        write(CHART, &headlines::draw(&headlines))?;
     }
-    println!("renewed {PAGE} and {README} for commit {commit}");
+    println!("renewed {PAGE}, {README} and {CHART} for commit {commit}");
     Ok(())
 }
 
@@ -89,5 +91,13 @@ mod tests {
         let rows = |name| [["b", "7", "", "", ""], [name, "2", "3", "", ""]].map(|row| row.map(str::to_owned));
         assert_eq!(renew_table(&page("old", 1), ("ring", ""), "new", &rows("a")), Ok(page("new", 2)));
         assert!(renew_table(&page("old", 1), ("ring", ""), "new", &rows("c")).is_err());
+    }
+
+    #[test]
+    fn the_readme_and_its_chart_have_the_values_of_the_manual() {
+        let [page, readme, chart] = [PAGE, README, CHART].map(|file| read(file).unwrap());
+        let headlines = headlines::read(&page).unwrap();
+        assert_eq!(headlines::renew_table(&readme, &headlines), Ok(readme));
+        assert_eq!(headlines::draw(&headlines), chart);
     }
 }

@@ -147,6 +147,12 @@ impl fmt::Display for Table {
     }
 }
 
+/// Returns the cells of a table's line; none if it is no row.
+pub(super) fn cells(line: &str) -> Vec<&str> {
+    let inner = line.strip_prefix("| ").and_then(|line| line.strip_suffix(" |"));
+    inner.map_or_else(Vec::new, |inner| inner.split(" | ").collect())
+}
+
 /// Formats a value with two decimals below 10, one below 100, and none above.
 fn format_value(value: f64) -> String {
     match value {
