@@ -247,5 +247,12 @@ pub fn check_temporary(status: &Status, pins: &[Pin<'_>]) -> Result<(), &'static
         return Err("it would not run on the new node; see crm_simulate --explain");
     }
     let released = forecast::after(&moved, |cib| pins.iter().for_each(|pin| pin.remove_from(cib)));
-    if are_obeyed(&released, pins) { Ok(()) } else { Err("it would move back; raise its resource-stickiness") }
+    if are_obeyed(&released, pins) {
+        Ok(())
+    } else if pins.iter().any(|pin| pin.is_promotion) {
+        // Stickiness does not apply to a role, and only the agent knows the scores that it will set.
+        Err("its current promotion scores would move it back; leave out --temporary, and clear the constraint afterwards")
+    } else {
+        Err("it would move back; raise its resource-stickiness")
+    }
 }
