@@ -13,15 +13,15 @@ const RATE: &str = "per second";
 /// Each result's phrase, the first cell of its row on the page, and its unit.
 const HEADLINES: [[&str; 3]; 8] = [
     ["Fail over a virtual IP after a power loss", "2 nodes, the other node fails: virtual IP failover, s", "s"],
-    ["Recover 100 resources on eight nodes", "8 nodes, 100 resources: all resources recovered, s", "s"],
-    ["Restart a crashed nginx, with `monitor-on-exit`", "nginx, monitored every 10 s: downtime, s", "s"],
+    ["Lose the DC of eight nodes with 100 resources", "8 nodes, 100 resources: all resources recovered, s", "s"],
+    ["Restart nginx: 10 s monitor or `monitor-on-exit`", "nginx, monitored every 10 s: downtime, s", "s"],
     ["Restart a resource while 200 are being refreshed", "refresh: restart, s, 200 resources", "s"],
     [
-        "Stalls while a node loses 20 % of its packets",
+        "Corosync stalls while a node loses 20 % of packets",
         "one node loses 20 % of its packets: outage, s per minute",
         "s per minute",
     ],
-    ["Plan a failover of 2,000 resources", "32 nodes, one lost: CPU ms, 2,000 resources", "ms of CPU"],
+    ["Plan a failover among 2,000 resources", "32 nodes, one lost: CPU ms, 2,000 resources", "ms of CPU"],
     ["Send small CPG messages to three nodes", "one of 3 nodes sends: messages per second, 64 bytes", RATE],
     ["Change a CIB with 1,000 resources", "changes per second, 1,000 resources", RATE],
 ];

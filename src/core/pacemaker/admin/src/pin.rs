@@ -251,7 +251,9 @@ pub fn check_temporary(status: &Status, pins: &[Pin<'_>]) -> Result<(), &'static
         Ok(())
     } else if pins.iter().any(|pin| pin.is_promotion) {
         // Stickiness does not apply to a role, and only the agent knows the scores that it will set.
-        Err("its current promotion scores would move it back; leave out --temporary, and clear the constraint afterwards")
+        Err(
+            "its current promotion scores would move it back; leave out --temporary, and clear the constraint afterwards",
+        )
     } else {
         Err("it would move back; raise its resource-stickiness")
     }
