@@ -159,8 +159,11 @@ fn verify_and_check(lab: &Lab) -> Result<Value> {
     }
     let check = lab.ask(0, "check")?;
 
-    if traces()? != before || lab.cluster.power.power_cuts().len() != cuts {
-        return Err("verify has changed the cluster".to_owned());
+    let after = traces()?;
+    if after != before || lab.cluster.power.power_cuts().len() != cuts {
+        let is_new = |line: &&str| !before.iter().any(|text| text.lines().any(|old| old == *line));
+        let new: Vec<&str> = after.iter().flat_map(|text| text.lines()).filter(is_new).collect();
+        return Err(format!("verify has changed the cluster; new lines: {new:?}"));
     }
     shown += &lab.shell(0, "attrd_updater --query --all --name cluster-status-verify")?;
     if shown.contains(SECRET) {

@@ -65,11 +65,11 @@ while read -r provider agent parameters; do
 done < agents | { echo '<resources>'; cat; echo '</resources>'; } | cibadmin --replace --scope resources --xml-pipe
 crm_resource --wait
 
-# The only file that verify writes is its own.
+# The only files that verify writes are its own.
 touch /var/lib/pacemaker/cluster-status-verify
 describe_node() {
-  find /run /dev/shm \( -path /run/work -o -path /run/crm -o -name 'qb-*' -o -name cluster-status-verify \) -prune \
-    -o -type d -printf '%p %m %u %g\n' -o -printf '%p %m %u %g %s %C@\n' | sort
+  find /run /dev/shm \( -path /run/work -o -path /run/crm -o -name 'qb-*' -o -name cluster-status-verify \
+    -o -name cluster-status-defects \) -prune -o -type d -printf '%p %m %u %g\n' -o -printf '%p %m %u %g %s %C@\n' | sort
   cibadmin --query
 }
 differences() { describe_node | diff /dev/fd/3 - 3<<END
