@@ -52,6 +52,8 @@ fn browser(stage: &Stage) -> Result<()> {
     cluster.start_all()?;
     hosts::configure_fencing(&cluster, "pcmk_delay_max=0")?;
     hosts::configure_address(&cluster, ADDRESS)?;
+    // Without a monitor, the page would warn.
+    cluster.run_checked(0, 30, &["crm", "--wait", "configure", "monitor", "vip", "1h"])?;
     let lost = cluster.holders(ADDRESS).first().copied().unwrap_or_default();
     let others: Vec<usize> = (0..cluster.size()).filter(|host| *host != lost).collect();
     let own = others[0];
