@@ -5,7 +5,7 @@
 use super::{Lab, TIMEOUT, items};
 use harness::Test;
 use serde_json::Value;
-use std::{thread, time::Duration};
+use std::{collections::BTreeSet, thread, time::Duration};
 use testkit::cluster::{DEBIAN, Member, SYSTOLE};
 use xtask::{Result, stage::Stage};
 
@@ -161,9 +161,9 @@ fn verify_and_check(lab: &Lab) -> Result<Value> {
 
     let after = traces()?;
     if after != before || lab.cluster.power.power_cuts().len() != cuts {
-        let is_new = |line: &&str| !before.iter().any(|text| text.lines().any(|old| old == *line));
-        let new: Vec<&str> = after.iter().flat_map(|text| text.lines()).filter(is_new).collect();
-        return Err(format!("verify has changed the cluster; new lines: {new:?}"));
+        let [before, after] =
+            [&before, &after].map(|texts| BTreeSet::from_iter(texts.iter().flat_map(|text| text.lines())));
+        return Err(format!("verify has changed the cluster in these lines: {:?}", Vec::from_iter(&before ^ &after)));
     }
     shown += &lab.shell(0, "attrd_updater --query --all --name cluster-status-verify")?;
     if shown.contains(SECRET) {
