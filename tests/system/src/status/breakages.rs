@@ -232,6 +232,8 @@ fn drill(member: Member, stage: &Stage) -> Result<()> {
     lab.cluster.start_pacemaker(0)?;
     lab.cluster.await_online(&[0, 1, 2])?;
     lab.settle(1)?;
+    // The fencers share their history five seconds after a node has joined.
+    lab.shell(0, "until stonith_admin --history n1 | grep successful; do sleep 0.5; done")?;
     expect_no_alarm(&lab, "a tested failover")?;
 
     lab.shell(1, "stonith_admin --cleanup --history '*'; crm_resource --refresh --node n2")?;
