@@ -65,7 +65,7 @@ const PING: &str = "ping -q -i 0.1 -W 1 $0 & read end || true; kill -INT $!; wai
 /// Installs the packages in the folder `$0`. pacemaker's libraries are left out if they do not fit the system.
 const INSTALL: &str = "
 dpkg-query --show libcrmcommon34 || rm -f $0/systole-pacemaker-libs_*
-apt-get install -qy $0/*.deb";
+apt-get install -qy --no-install-recommends $0/*.deb";
 
 /// Moves the resources away, and removes Systole's packages.
 const PURGE: &str = include_str!("scripts/migration-purge.sh");
