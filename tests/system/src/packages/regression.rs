@@ -1,7 +1,7 @@
 //! Runs Debian 13's tests of single daemons on two systems: one with Debian's daemons, and one with Systole's packages.
 
 use super::migration::{install, run_on, to_text};
-use std::{fs, path::Path, thread};
+use std::{fs, thread};
 use testkit::{lan::Lan, machine::Machine};
 use xtask::deb::{Audience, pack};
 use xtask::{Result, debian_13, layout, stage::Stage};
@@ -17,17 +17,18 @@ pub(crate) fn run(suite: &str, stage: &Stage) -> Result<()> {
     let packages = folder.join("packages");
     pack(stage, &packages, Audience::Tests)?;
     let lan = Lan::start(2, 1, 0, &folder.join("disks")).map_err(to_text)?;
-    let run = |host: usize, packages: Option<&Path>| -> Result<String> {
-        let machine = lan.host(host).and_then(|host| Machine::boot_from(host, &system.root)).map_err(to_text)?;
-        packages.map_or(Ok(()), |packages| install(&machine, packages))?;
-        let output = run_on(&machine, RUN, &[suite.into()])?;
-        fs::write(folder.join(if packages.is_some() { "systole.log" } else { "debian.log" }), &output)
-            .map_err(to_text)?;
+    let boot = |host| lan.host(host).and_then(|host| Machine::boot_from(host, &system.root)).map_err(to_text);
+    let (debian, systole) = (boot(0)?, boot(1)?);
+    install(&systole, &packages)?;
+
+    let run = |machine: &Machine, log: &str| -> Result<String> {
+        let output = run_on(machine, RUN, &[suite.into()])?;
+        fs::write(folder.join(log), &output).map_err(to_text)?;
         Ok(output)
     };
     let (reference, systole) = thread::scope(|scope| {
-        let reference = scope.spawn(|| run(0, None));
-        let systole = run(1, Some(&packages));
+        let reference = scope.spawn(|| run(&debian, "debian.log"));
+        let systole = run(&systole, "systole.log");
         (reference.join().expect("the thread does not panic"), systole)
     });
     compare(suite, &reference?, &systole?).map_err(|reason| format!("{reason}\nsee {}", folder.display()))
