@@ -63,9 +63,14 @@ fn options_in_help(stage: &Stage, program: &str) -> Result<BTreeSet<String>> {
     let help = read_help(stage, program, &["--help"])?;
     let mut options = options_in(&help);
 
+    // No other program has subcommands. In some, the same heading lists options.
+    if program != layout::VIEWER {
+        return Ok(options);
+    }
+
     let commands = help.lines().skip_while(|line| *line != "Commands:").skip(1).take_while(|line| !line.is_empty());
     for command in commands.filter_map(|line| line.strip_prefix("  ")?.split(' ').next()) {
-        if command.starts_with(char::is_lowercase) && program == layout::VIEWER {
+        if command.starts_with(char::is_lowercase) {
             options.extend(options_in(&read_help(stage, program, &[command, "--help"])?));
         }
     }

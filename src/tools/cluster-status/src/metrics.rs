@@ -307,7 +307,7 @@ fn add_corosync(collector: &Collector, report: &Report) {
     let faulty = corosync.links.iter().filter(|link| link.is_faulty).count();
     collector.set("corosync_ring_errors", "The total number of faulty corosync rings", number_value(faulty));
 
-    let help = "Network faults that Corosync works around; the kinds are relayed, backoff, lossy and key";
+    let help = "Network faults that Corosync works around; the kinds are relayed, backoff, lossy, key, encrypted and unencrypted";
     let faults = collector.gauge("corosync_network_faults", help, ["kind", "node_id", "number"]);
     corosync.facts.faults.iter().for_each(|own| faults.set([&own.kind, &own.node, &own.link], 1));
 

@@ -170,7 +170,9 @@ impl Owner {
             let mut files =
                 [PollFd::new(socket.as_fd(), PollFlags::POLLIN), PollFd::new(output.as_fd(), PollFlags::empty())];
             if poll(&mut files, OWNER_INTERVAL).is_ok_and(|ready| ready > 0) {
-                return files[1].any() == Some(false);
+                // The only event on the output is an error, once its reader has gone.
+                let has_lost_reader = files[1].any() != Some(false);
+                return !has_lost_reader;
             }
         }
         false

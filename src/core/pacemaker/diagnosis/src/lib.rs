@@ -49,7 +49,10 @@ pub use verdict::{NetworkFault, Verdict};
 use core_scheduler::{Plan, Settings, schedule};
 use core_status::Status;
 use core_xml::Document;
-use std::{collections::HashMap, hash::Hash};
+use std::{
+    collections::{HashMap, HashSet},
+    hash::Hash,
+};
 
 /// Number of names that a sentence lists.
 const NAMES_MAX: usize = 5;
@@ -88,5 +91,6 @@ pub fn group_by<T, K: Hash + Eq>(items: impl IntoIterator<Item = T>, key: impl F
 
 /// Returns items in their order, without repetitions.
 pub fn unique<T: Hash + Eq + Clone>(items: impl IntoIterator<Item = T>) -> Vec<T> {
-    group_by(items, T::clone).into_iter().filter_map(|same| same.into_iter().next()).collect()
+    let mut seen = HashSet::new();
+    items.into_iter().filter(|item| seen.insert(item.clone())).collect()
 }

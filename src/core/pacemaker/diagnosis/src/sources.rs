@@ -173,7 +173,7 @@ impl Survey {
     /// The name of the files with [`Survey::defects`].
     pub const DEFECTS: &str = "cluster-status-defects";
 
-    /// Has `read` read the files for [`Answers::defects`]. `journal` is the service's directory.
+    /// Returns the files for [`Answers::defects`], as `read` gets them. `journal` is the service's directory.
     pub fn read_defects(journal: &Path, read: impl Fn(&Path) -> io::Result<Vec<u8>>) -> [Answer<Vec<u8>>; 2] {
         [journal, Path::new(paths::STATE)].map(|directory| directory.join(Survey::DEFECTS)).map(|path| {
             read(&path)

@@ -26,7 +26,7 @@ use crate::{
     readiness::subjects::{agent_name, configured, instance_on, is_promotable},
     trigger::set_attribute,
 };
-use core_cib_model::status::NodeState;
+use core_cib_model::{status::NodeState, values::promotion_attribute};
 use core_fencer::Coverage;
 use core_scheduler::{Events, inject};
 use core_status::{Input, Role, RscFlags, RscId, Status};
@@ -216,7 +216,7 @@ fn with_elections(status: Status) -> Status {
 /// Gives primitives a promotion score on all nodes. `is_meant` also gets the name of the score's attribute.
 fn with_scores(status: Status, is_meant: impl Fn(&Status, RscId, &str) -> bool) -> Status {
     let named =
-        configured(&status).into_iter().map(|rsc| (rsc, format!("master-{}", status.resources.definition(rsc).id)));
+        configured(&status).into_iter().map(|rsc| (rsc, promotion_attribute(&status.resources.definition(rsc).id)));
     let names: Vec<String> = named.filter(|(rsc, name)| is_meant(&status, *rsc, name)).map(|(_, name)| name).collect();
     if names.is_empty() {
         return status;

@@ -20,7 +20,7 @@ use std::collections::{BTreeMap, HashSet};
 /// A fault of the network that Systole's Corosync works around, and publishes in its map.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, schemars::JsonSchema)]
 pub struct NetworkFault {
-    /// `relayed`, `backoff`, `lossy` or `key`.
+    /// `relayed`, `backoff`, `lossy`, `key`, `encrypted` or `unencrypted`.
     pub kind: String,
     /// The id of the other node.
     pub node: String,
