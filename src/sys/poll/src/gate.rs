@@ -57,7 +57,9 @@ impl<U: Ord + Copy> AdmissionGate<U> {
         let counts: Vec<(usize, U)> = self.0.borrow().iter().map(|(user, all)| (all.len(), *user)).collect();
         let is_full = counts.iter().map(|(count, _)| count).sum::<usize>() >= total_max;
         let own = counts.iter().find(|(count, other)| *other == user && *count >= own_max);
-        if let Some((_, loser)) = own.or_else(|| counts.iter().max().filter(|_| is_full))
+        // The new handshake counts, and its user loses a tie. Otherwise two users would take a place from each other in turn.
+        let most = counts.iter().max_by_key(|(count, other)| (count + usize::from(*other == user), *other == user));
+        if let Some((_, loser)) = own.or(most.filter(|_| is_full))
             && !self.drop_oldest(*loser)
             && let Some(oldest) = self.0.borrow_mut().get_mut(loser).and_then(VecDeque::pop_front)
         {
@@ -127,6 +129,14 @@ mod tests {
         assert_eq!(dropped(), [false, true, false, false]);
         let _other = gate.force_entry(4, 2, 4);
         assert!(is_dropped(&silent) && !dropped().contains(&true));
+    }
+
+    #[test]
+    fn a_flood_takes_no_place_from_a_user_with_only_one_more() {
+        let gate = AdmissionGate::default();
+        let slots = [1, 1, 2].map(|user| gate.force_entry(user, 3, 3));
+        let _flood = [2; 5].map(|user| gate.force_entry(user, 3, 3));
+        assert_eq!(slots.each_ref().map(is_dropped), [false, false, true]);
     }
 
     #[test]

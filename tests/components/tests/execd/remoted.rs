@@ -15,6 +15,7 @@ use std::{
     process::Stdio,
     sync::atomic::{AtomicBool, Ordering},
     thread,
+    time::Duration,
 };
 use sys_tls::Session;
 use testkit::{
@@ -75,7 +76,11 @@ struct Controller {
 impl Controller {
     /// Signs on, and returns the reply, too.
     fn sign_on(key: &str, release: Release) -> io::Result<(Controller, Document)> {
-        let mut controller = Controller { session: session(connect(1), key), incoming: StreamDecoder::default() };
+        Controller::sign_on_through(connect(1), key, release)
+    }
+
+    fn sign_on_through(stream: TcpStream, key: &str, release: Release) -> io::Result<(Controller, Document)> {
+        let mut controller = Controller { session: session(stream, key), incoming: StreamDecoder::default() };
         while let Err(error) = controller.session.handshake() {
             if error.kind() != io::ErrorKind::Interrupted {
                 return Err(error);
@@ -191,8 +196,14 @@ fn strangers_use_few_descriptors_and_keep_no_controller_out() {
             }
             drop(open);
         });
+        // On a real network, strangers come between a controller's connection and its first message.
+        let slow_controller = |_| {
+            let stream = connect(1);
+            thread::sleep(Duration::from_millis(100));
+            Controller::sign_on_through(stream, KEY, Release::OLDEST).map(drop)
+        };
         // the first has an unknown address, and the others a known one
-        let controllers: Vec<_> = (0..3).map(|_| Controller::sign_on(KEY, Release::OLDEST).map(drop)).collect();
+        let controllers: Vec<_> = (0..3).map(slow_controller).collect();
         is_done.store(true, Ordering::Relaxed);
         assert!(controllers.iter().all(Result::is_ok), "{controllers:?}");
     });
