@@ -72,12 +72,13 @@ fn twice_as_many_hosts_form_a_ring_with_at_most_five_times_the_packets() {
 #[test]
 fn fixed_seeds_still_pass() {
     let seeds = [
-        5,         // a host alone in its ring waited forever for a poll of its quorum device
-        0,         // a process died during a sync, and its leave overtook its join
-        183,       // the same with the process's messages
+        5,             // a host alone in its ring waited forever for a poll of its quorum device
+        0,             // a process died during a sync, and its leave overtook its join
+        183,           // the same with the process's messages
         2589, // the window of last_man_standing ended during a sync, and hosts that had not answered yet counted as gone
         1157, // groups learned in an aborted sync were still used in the next one
         8_000_157, // four small rings ignored each other in turns, and never merged
+        3_441_731_511, // a message from before a sync brought back the vote of a dead quorum device
     ];
     assert_no_violations(seeds.into_iter().filter_map(|seed| run(Plan::new(seed), None, false).err()));
 }

@@ -86,6 +86,7 @@ impl Votequorum {
         }
         log_flags(host, flags);
         let id = NodeId(nodeid);
+        let flags = if id == host.nodeid() { self.correct_qdevice_flags(host, flags) } else { flags };
         let known = self.nodes.get(id).copied();
         if known.is_none() && !self.nodes.add(id) {
             log!(host, LOG, Critical, "Unable to find memory for node {nodeid} data!!");

@@ -245,6 +245,19 @@ impl Votequorum {
         (self.qdevice.is_timer_armed, self.qdevice.is_poll_awaited) = (false, false);
     }
 
+    /// Returns the flags of the local node's own message, with those of the device as they are now. If these differ,
+    /// multicasts them again, because the other nodes believe the message.
+    ///
+    /// Messages that are sent during a sync overtake those that wait in totem's queue. An older one must not bring back a
+    /// vote that the device has lost meanwhile: no timer would end it, and two partitions could be quorate.
+    pub(crate) fn correct_qdevice_flags(&mut self, host: &mut dyn Host, delivered: u32) -> u32 {
+        let current = self.nodes.local_node().flags & QDEVICE_FLAGS;
+        if delivered & QDEVICE_FLAGS != current {
+            self.send_local_node(host);
+        }
+        (delivered & !QDEVICE_FLAGS) | current
+    }
+
     /// Handles a node's number of votes for the device. A quorate node's number is used if this node is not quorate.
     /// Else the highest number counts.
     pub(crate) fn handle_qdevice_votes(&mut self, host: &mut dyn Host, votes: u32, from: NodeId) {

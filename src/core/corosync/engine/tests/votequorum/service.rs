@@ -231,6 +231,42 @@ fn a_sync_ends_when_the_device_does_not_poll_in_time() {
 }
 
 #[test]
+fn a_message_from_before_a_sync_does_not_bring_back_the_devices_vote() {
+    let lose_vote: [fn(&mut Node); 3] = [
+        |node| node.expire(TIMER_QDEVICE),
+        |node| assert_eq!(node.request(3, request::QDEVICE_UNREGISTER, &named("Q")), OK),
+        |node| {
+            let ring = ring(node);
+            assert_eq!(node.request(3, request::QDEVICE_POLL, &poll("Q", 0, ring)), OK);
+        },
+    ];
+    for lose_vote in lose_vote {
+        let mut cluster = with_device();
+        let node = cluster.node(1);
+        let ring = ring(node);
+        for cast in [0, 1] {
+            assert_eq!(node.request(3, request::QDEVICE_POLL, &poll("Q", cast, ring)), OK);
+        }
+
+        // Totem holds these back until the sync is over.
+        let overtaken = std::mem::take(&mut node.host.sent);
+        cluster.down(2);
+        lose_vote(cluster.node(1));
+        cluster.deliver(0);
+        cluster.activate(0);
+
+        let node = cluster.node(1);
+        for (kind, message) in overtaken {
+            node.service.deliver(&mut node.host, kind, &message, NodeId(1), false);
+        }
+        let (_, correction) = node.host.sent.back().expect("other members would have believed the old message");
+        let (_, correction) = Nodeinfo::read_from_suffix(correction).unwrap();
+        assert_eq!(correction.flags & flags::QDEVICE_CAST_VOTE, 0);
+        assert_eq!(cluster.quorate(), [] as [u32; 0]);
+    }
+}
+
+#[test]
 fn a_registration_is_dropped_when_its_client_disconnects() {
     let mut cluster = Cluster::new(DEVICE, true);
     assert_eq!(cluster.node(1).request(3, request::QDEVICE_REGISTER, &named("Q")), None);
