@@ -73,7 +73,8 @@ own_cib() {
   ignored=cib-last-written
   [ -z "$(newer_members)$STACK_ROOT" ] || ignored="$ignored update-origin update-client update-user"
   for name in $ignored; do
-    in_cib " $name=" >/dev/null
+    # Upstream's 3.0.0 drops the user when the DC replaces its CIB because their digests differ.
+    in_cib " $name=" >/dev/null || { [ "$name" = update-user ] && members_like '/debian13$/' | grep -qx "$NODE"; }
     sed -i "1s/ $name=\"[^\"]*\"//" "$SHARED/$NODE.cib.xml"
   done
   cat "$SHARED/$NODE.cib.xml"
