@@ -24,10 +24,11 @@ impl Activations {
         let known = self.all.get(&operation.resource);
         let is_probe = operation.is_probe();
 
-        // A probe with other parameters follows a refresh, by which the administrator accepts them.
+        // A probe with other parameters follows a refresh, by which the administrator accepts them. Those of a promotion replace the
+        // start's in the history, so a crash must not bring back a restart that the scheduler no longer wants.
         let (action, has_parameters) = match (operation.requested_action(), operation.code) {
             (action @ (Task::Start | Task::MigrateFrom), _) => (Some(action), true),
-            (Task::Promote, _) => (Some(&Task::Promote), known.is_none()),
+            (Task::Promote, code) => (Some(&Task::Promote), code == ocf::OK || known.is_none()),
             (Task::Reload | Task::ReloadAgent, ocf::OK) => (None, true),
             (_, ocf::OK | ocf::DEGRADED) if is_probe => (known.is_none().then_some(&Task::Start), true),
             (_, ocf::PROMOTED | ocf::DEGRADED_PROMOTED) if is_probe => {

@@ -284,14 +284,14 @@ fn shows_start_parameters(entry: &HistoryEntry) -> bool {
     entry.interval == 0 && matches!(entry.task, Task::Monitor | Task::Start | Task::Promote | Task::MigrateFrom)
 }
 
-/// Returns whether an entry is a probe with the configured parameters of a start. After a crash, Systole's controller probes with
+/// Returns whether an entry is a probe with the configured parameters of a start or promotion. After a crash, Systole's controller probes with
 /// those, and they differ from a probe's if either operation has parameters of its own.
 fn repeats_start(status: &mut Status, rsc: RscId, entry: &HistoryEntry, node: NodeIndex) -> bool {
     if entry.task != Task::Monitor || entry.interval > 0 {
         return false;
     }
 
-    [Task::Start, Task::MigrateFrom].into_iter().any(|task| {
+    [Task::Start, Task::Promote, Task::MigrateFrom].into_iter().any(|task| {
         Digests::compare(status, rsc, &HistoryEntry { task, ..entry.clone() }, node).change == Difference::None
     })
 }

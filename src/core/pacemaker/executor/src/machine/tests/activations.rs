@@ -22,7 +22,8 @@ fn the_stored_parameters_are_those_with_which_the_resource_runs() {
 
     assert_eq!(run(&mut sim, "monitor", 1, 7), []);
     assert_eq!(run(&mut sim, "start", 1, 0), stored("1"));
-    assert_eq!(run(&mut sim, "promote", 2, 0), stored("1"));
+    assert_eq!(run(&mut sim, "promote", 2, 1), stored("1"));
+    assert_eq!(run(&mut sim, "promote", 2, 0), stored("2"));
     assert_eq!(run(&mut sim, "reload-agent", 3, 1), []);
     assert_eq!(run(&mut sim, "reload-agent", 3, 0), stored("3"));
     assert_eq!(run(&mut sim, "monitor", 4, 0), stored("4"));
