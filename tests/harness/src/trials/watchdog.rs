@@ -71,7 +71,8 @@ fn start_members(cluster: &mut Cluster) -> Result<(), String> {
     }
     cluster.await_online(&all)?;
     add_power_switch(cluster, &all)?;
-    configure(cluster, &format!("property stonith-watchdog-timeout={}s\n", 2 * SBD_TIMEOUT))
+    // Virtual hosts see the load of other tests. A throttled DC would start the resource only after all attempts to reconnect.
+    configure(cluster, &format!("property load-threshold=0% stonith-watchdog-timeout={}s\n", 2 * SBD_TIMEOUT))
 }
 
 fn start_remote(cluster: &mut Cluster) -> Result<(), String> {
