@@ -17,6 +17,8 @@ pub(crate) struct Causes {
     unreachable: BTreeSet<Host>,
     /// Members that were asked to stop.
     stopped: BTreeSet<Host>,
+    /// Those among them that were asked to start again.
+    restarted: BTreeSet<Host>,
     /// Remote nodes that were asked to reboot.
     rebooted: BTreeSet<Host>,
     /// Whether a step can have ended the wait for such a node.
@@ -193,6 +195,7 @@ impl Causes {
                 self.record_loss(host);
             }
             Step::ShutDown(hosts) => hosts.iter().for_each(|host| self.record_step(Step::Stop(*host), configuration)),
+            Step::Start(host) if self.stopped.contains(&host) => drop(self.restarted.insert(host)),
             Step::Stop(host) => {
                 self.stopped.insert(host);
                 self.is_general = true;
@@ -211,6 +214,8 @@ impl Causes {
         use Command::{Ban, Burst, Clear, Move, Promote, SaveCib};
 
         match step {
+            // A second reboot can come just after the cluster has seen the node listen again.
+            Step::Reboot(host, _) if self.rebooted.contains(&host) => self.record_loss(host),
             Step::Reboot(host, _) => drop(self.rebooted.insert(host)),
             Step::Run(_, Move(resource, _) | Ban(resource, _) | Clear(resource)) | Step::Crash(resource) => {
                 self.has_interruption |= configuration.guests().any(|(_, machine)| machine == resource);
@@ -297,11 +302,12 @@ impl Causes {
             || (host.is_remote() && has_lost_member)
     }
 
-    /// Returns whether a member's controller and another one have ended. The DC takes an action without a result for failed, but
-    /// that knowledge can end with it.
+    /// Returns whether a member's controller and another one have ended, or its Pacemaker has started again. The DC takes an action
+    /// without a result for failed, but that knowledge can end with it, or with a join before its next plan.
     fn has_lost_witnesses(&self, host: Host) -> bool {
         let mut lost = self.ended.union(&self.unreachable);
-        self.ended.contains(&host) && lost.any(|other| *other != host && !other.is_remote())
+        let has_lost_other = lost.any(|other| *other != host && !other.is_remote());
+        self.ended.contains(&host) && (has_lost_other || self.restarted.contains(&host))
     }
 
     /// Returns whether a host's executor was killed, or a daemon there was frozen that its results need.
@@ -398,7 +404,7 @@ impl Causes {
                 |host: &Host| self.present.contains(&(other, *host)) || configuration.prefers(other, *host);
             self.resources.contains(&other)
                 || (may_forget && self.failed.contains(&other))
-                || (has_loss && self.steered.contains(&other))
+                || (has_loss && (self.steered.contains(&other) || configuration.drags_instances(other)))
                 || absent.iter().any(is_tied_to)
         };
 

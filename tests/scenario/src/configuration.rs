@@ -333,6 +333,15 @@ impl Configuration {
         self.locations.iter().any(|at| (at.id, at.host) == (resource.top_id(), host)) && !self.bans(resource, host)
     }
 
+    /// Returns whether a resource needs a clone whose instances can move, and has a ban or a preference. The scheduler passes that
+    /// on to the instances, where it can outweigh their stickiness.
+    pub(crate) fn drags_instances(&self, resource: Resource) -> bool {
+        let can_move = |clone| Resource::SHARDS.contains(&clone) || self.clone_max(clone).is_some();
+        let is_steered = |host: &Host| self.bans(resource, *host) || self.prefers(resource, *host);
+        self.dependencies.iter().any(|(dependent, needed)| *dependent == resource && can_move(*needed))
+            && self.hosts().iter().any(is_steered)
+    }
+
     /// Returns on how many of these hosts a clone runs in a healthy cluster.
     pub(crate) fn instance_count(&self, resource: Resource, hosts: &[Host]) -> usize {
         let allowed = hosts.iter().filter(|host| !self.bans(resource, **host)).count();

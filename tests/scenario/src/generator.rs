@@ -449,6 +449,8 @@ impl Generator<'_> {
                 Step::Run(_, Command::Promote(_)) => Command::Clear(Resource::Store),
                 Step::Run(_, Command::Restart(resource)) => Command::Enable(resource),
                 Step::Run(_, Command::Standby(host, true)) => Command::Standby(host, false),
+                // The member was off when its maintenance ended, and may have returned with the newest configuration.
+                Step::Run(_, Command::NodeMaintenance(host, true)) => Command::NodeMaintenance(host, false),
                 _ => continue,
             };
             commands.extend((!commands.contains(&command)).then_some(command));

@@ -470,7 +470,7 @@ impl Judge {
         !awaits_remote && actions.iter().any(|action| !(expires && action.contains("_clear_failcount_")))
     }
 
-    /// Returns whether the scheduler only wants to move resources that have no stickiness. As with upstream, its own moves can change
+    /// Returns whether the scheduler only wants to move resources that no stickiness holds. As with upstream, its own moves can change
     /// the balance. That may wait for the next recheck, because doing it sooner would only interrupt services again.
     #[must_use]
     pub fn is_rebalancing(&self, snapshot: &Snapshot) -> bool {
@@ -479,8 +479,10 @@ impl Judge {
             keys.filter_map(|key| tasks.iter().find_map(|task| key.strip_suffix(task))).collect()
         };
         let leaving = subjects(&["_stop_0"]);
+        let is_dragging =
+            |id: &&str| self.configuration.resource(id).is_some_and(|it| self.configuration.drags_instances(it));
 
-        self.configuration.has_option("resource-stickiness", "0")
+        (self.configuration.has_option("resource-stickiness", "0") || leaving.iter().any(is_dragging))
             && !leaving.is_empty()
             && leaving == subjects(&["_start_0", "_migrate_to_0"])
     }

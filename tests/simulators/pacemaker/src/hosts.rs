@@ -104,6 +104,8 @@ impl Cluster {
         own.boots += 1;
         own.resources.clear();
         own.backup.clear();
+        own.activations.clear();
+        own.has_stopped_cleanly = false;
         own.expected.record_node_left();
         self.processes.retain(|(owner, _), _| *owner != node);
         self.drop_held_segments(node);

@@ -8,6 +8,7 @@ use crate::{
 };
 use core_cib_manager::Manager;
 use core_ipc::ClientId;
+use core_messages::executor::Activation;
 use core_pacemaker_daemon::launcher::Launcher;
 use core_types::Release;
 use core_xml::Document;
@@ -75,6 +76,10 @@ pub(crate) struct Node {
     lives: [u64; Part::COUNT],
     /// The attribute daemon's backup of the node's values.
     pub(crate) backup: String,
+    /// What its executors have stored about active resources since the boot.
+    pub(crate) activations: BTreeMap<String, Activation>,
+    /// Whether its last controller since the boot has recorded a clean stop.
+    pub(crate) has_stopped_cleanly: bool,
     /// When each daemon's timer expires.
     pub(crate) timers: [Option<Duration>; Part::COUNT],
     last_client: u64,
@@ -125,6 +130,8 @@ impl Node {
             fence_results: BTreeMap::new(),
             lives: [0; Part::COUNT],
             backup: String::new(),
+            activations: BTreeMap::new(),
+            has_stopped_cleanly: false,
             timers: [None; Part::COUNT],
             last_client: 0,
             leader: None,

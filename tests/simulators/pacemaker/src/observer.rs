@@ -118,6 +118,10 @@ impl Observer {
     /// Records the death of a node's executor, which has run or was running the agents of these resources.
     pub(crate) fn record_executor_loss(&mut self, node: usize, resources: impl Iterator<Item = Resource>) {
         self.unrecorded.extend(resources.map(|resource| (node, resource)));
+
+        // Until `migrate_from`, the target's executor knows nothing of a resource that has migrated from here.
+        let arrivals = self.migration_sources.iter().filter(|(_, source)| **source == node);
+        self.unrecorded.extend(arrivals.map(|(place, _)| *place));
     }
 
     /// Records that a resource has become active on a node.

@@ -68,6 +68,7 @@ impl Cluster {
             cluster_name: Some("sim".to_owned()),
             is_restarted,
             has_run_since_boot: std::mem::replace(&mut self.nodes[node].has_had_controller, true),
+            has_stopped_cleanly: std::mem::take(&mut self.nodes[node].has_stopped_cleanly),
             uptime: self.queue.now - self.nodes[node].booted,
             is_stopping: self.nodes[node]
                 .launcher
@@ -326,8 +327,7 @@ impl Cluster {
                     own.exit.get_or_insert((Exit::immediate(code, instant), self.network.is_in_full_ring(node)));
                 }
                 Action::Log(line) => self.log(node, Part::Controller, &line),
-                // like a file that cannot be written, which makes the next controller more careful
-                Action::RecordCleanStop => {}
+                Action::RecordCleanStop => self.nodes[node].has_stopped_cleanly = true,
                 // tools do not wait for answers, and no simulated cluster has alerts or sbd
                 Action::Respond(..) | Action::Alert(_) | Action::FindSbd => {}
             }
@@ -388,6 +388,7 @@ impl Cluster {
                 if is_unknown && !self.observer.may_need_probe(&self.nodes, node, *resource) {
                     let text =
                         format!("{} has no evidence of {} on {}", self.nodes[dc].name, resource.id(), member.name);
+                    self.trace(&text);
                     self.observer.lack_of_evidence.get_or_insert(text);
                 }
             }

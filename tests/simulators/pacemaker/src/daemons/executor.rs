@@ -40,11 +40,12 @@ pub(crate) struct Executor {
 }
 
 impl Cluster {
-    /// Starts a node's executor, without resources and connections. It inherits the agents of earlier ones.
+    /// Starts a node's executor, without resources and connections. It inherits the activations and agents of earlier ones.
     pub(super) fn start_executor(&mut self, node: usize) {
         let (own, now) = (&self.nodes[node], Now { monotonic: Duration::ZERO, ..self.now(node) });
         let mut machine =
             if own.is_remote() { Machine::for_remote_node(own.release, None) } else { Machine::new(own.release) };
+        own.activations.values().for_each(|activation| machine.inherit_activation(activation.clone()));
         for (_, process) in self.processes.iter_mut().filter(|((owner, _), _)| *owner == node) {
             let Some(mut record) = process.record.clone() else { continue };
             record.worker.deduct(self.queue.now - process.since);
@@ -146,7 +147,7 @@ impl Cluster {
 
     /// Carries out the executor's actions until none is left, then sets its timer.
     fn carry_out_for_executor(&mut self, node: usize) {
-        while let Some(actions) = self.nodes[node].executor.as_mut().map(|own| own.machine.take_actions())
+        while let Some(actions) = self.take_executor_actions(node)
             && !actions.is_empty()
         {
             actions.into_iter().for_each(|action| self.carry_out_executor_action(node, action));
@@ -154,6 +155,19 @@ impl Cluster {
         let timer = self.nodes[node].executor.as_ref().and_then(|own| Some(own.started + own.machine.next_timer()?));
         self.set_timer(node, Part::Executor, timer);
         self.carry_out_for_relay(node);
+    }
+
+    /// Stores the executor's changed activations, as the daemon does before it acts, and returns the actions.
+    fn take_executor_actions(&mut self, node: usize) -> Option<Vec<Action>> {
+        let own = &mut self.nodes[node];
+        let machine = &mut own.executor.as_mut()?.machine;
+        for (resource, activation) in machine.take_changed_activations() {
+            match activation {
+                Some(activation) => own.activations.insert(resource, activation),
+                None => own.activations.remove(&resource),
+            };
+        }
+        Some(machine.take_actions())
     }
 
     fn carry_out_executor_action(&mut self, node: usize, action: Action) {

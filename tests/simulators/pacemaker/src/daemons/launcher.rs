@@ -31,6 +31,15 @@ impl Cluster {
         own.is_stopping = false;
         let part = own.main_part();
         self.spawn(node, part, (5, 50), false);
+
+        // A stopped cluster has forgotten which members have left resources running, so known-bugs.md demands that they start, too.
+        if part == Part::Launcher && self.members().iter().all(|member| !member.is_running(Part::Cib)) {
+            for other in 0..self.members().len() {
+                if !self.nodes[other].resources.is_empty() {
+                    self.resume_pacemaker(other);
+                }
+            }
+        }
     }
 
     /// Asks `pacemakerd` or the executor of a remote node to stop, if it runs.
