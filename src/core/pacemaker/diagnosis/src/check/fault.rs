@@ -304,6 +304,10 @@ impl Bench {
             return vec![outlook];
         }
 
+        if let Some(outlook) = self.try_unnoticed_loss(first) {
+            return vec![outlook];
+        }
+
         let mut events = self.events(first).unwrap_or_default();
         for more in faults[1..].iter().filter_map(|fault| self.events(fault)) {
             events.results.extend(more.results);
@@ -338,6 +342,27 @@ impl Bench {
             outlook
         };
         faults.iter().map(judge).collect()
+    }
+
+    /// Returns what follows the loss of a remote node if no monitor notices it: its services are gone, and the cluster does nothing.
+    fn try_unnoticed_loss(&self, fault: &Fault) -> Option<Outlook> {
+        let Fault::Loss { node } = fault else { return None };
+        let cause = self.why_unwatched(node)?;
+
+        let left = services_on(&self.status, |other| self.status[other].name != *node);
+        let changed = self.services.iter().filter(|(name, before)| left.get(*name) != Some(before));
+        let lost: Vec<String> = self.services.keys().filter(|name| self.has_lost(name, &left)).cloned().collect();
+        Some(Outlook {
+            fault: fault.clone(),
+            has_quorum: self.status.options.has_quorum,
+            fenced: Vec::new(),
+            unfenced: Vec::new(),
+            down: Vec::from_iter((!lost.is_empty()).then_some(Down { resources: lost, ..cause })),
+            restarted: Vec::new(),
+            changed: changed.map(|(name, _)| (name.clone(), left.get(name).cloned().unwrap_or_default())).collect(),
+            assumptions: Vec::new(),
+            is_due_to_device: false,
+        })
     }
 
     /// Repeats a simulation while it has new starts on nodes that are not ready. Returns the last repetition, and those starts.

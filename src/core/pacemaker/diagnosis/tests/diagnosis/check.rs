@@ -309,6 +309,18 @@ fn a_remote_node_that_is_tried_again_is_fenced_once() {
 }
 
 #[test]
+fn nothing_recovers_from_the_loss_of_a_remote_node_without_a_monitor() {
+    let setup = Setup {
+        devices: device("power", &[("pcmk_host_list", "n1 n2 n3 far")]),
+        resources: "<primitive id='far' class='ocf' provider='pacemaker' type='remote'/>".to_owned()
+            + &primitive("app", ""),
+        constraints: location("there", "app", "far", "10"),
+        ..Setup::shop()
+    };
+    assert_eq!(found(&check(&setup), "node-loss"), ["If far is lost, app stays down: its connection has no monitor"]);
+}
+
+#[test]
 fn a_remote_nodes_services_outlive_the_last_member() {
     let far = primitive("far", "").replace("provider='test' type='Agent'", "provider='pacemaker' type='remote'");
     let setup = Setup {
