@@ -140,18 +140,19 @@ fn find_successors(service: &str, node: &str, before: &Services, after: &Service
     old.iter().any(|own| own == node).then_some(new)
 }
 
-/// Returns the services that stay down, because of a defect or for the scheduler's own reasons.
-fn find_outages(Prediction { hoped, forecast, defects, .. }: &Prediction) -> Vec<Finding> {
+/// Returns the services that stay down, because of a defect or for the scheduler's own reasons. Leaves out the `known` ones.
+fn find_outages(Prediction { hoped, forecast, defects, .. }: &Prediction, known: &[Finding]) -> Vec<Finding> {
+    let is_new = |name: &String| known.iter().all(|outage| !outage.resources.contains(name));
     let plan = &hoped.as_ref().unwrap_or(forecast).last;
     let status = plan.status();
     let mut tops = status.resources.outermost().to_vec();
     tops.retain(|top| status.resources.primitives(*top).into_iter().any(|rsc| service_of(status, rsc).is_some()));
 
-    let mut outages = of_resources(plan, status, &tops);
-    outages.retain(|own| own.severity == Severity::Critical && ["down", "not-promoted"].contains(&own.kind));
+    let is_outage = |own: &Finding| own.severity == Severity::Critical && ["down", "not-promoted"].contains(&own.kind);
+    let mut outages = of_resources(plan, status, &tops, |own| is_outage(own) && is_new(&own.subject));
     outages.iter_mut().for_each(|own| own.text.insert_str(0, "After the change: "));
 
-    for down in defects {
+    for down in defects.iter().filter(|down| down.resources.is_empty() || down.resources.iter().any(is_new)) {
         let text = match &down.resources[..] {
             [] => format!("After the change: {}", down.reason),
             names => format!("{} would stay down: {}", enumerate(names), down.reason),
@@ -160,15 +161,16 @@ fn find_outages(Prediction { hoped, forecast, defects, .. }: &Prediction) -> Vec
         let finding = Finding::new(Severity::Critical, "down", subject, text).advise(&down.advice);
         outages.push(Finding { resources: down.resources.clone(), ..finding });
     }
+    outages.retain(|own| !known.contains(own));
     outages
 }
 
-/// Returns all that a cluster does with a CIB, whatever its causes.
-fn try_cib(model: &Input, cib: Document, surroundings: &Surroundings) -> Preview {
+/// Returns all that a cluster does with a CIB, whatever its causes, apart from the `known` outages.
+fn try_cib(model: &Input, cib: Document, surroundings: &Surroundings, known: &[Finding]) -> Preview {
     let status = Status::read(input_like(model, cib));
     let before = services(&status);
     let prediction = Prediction::of(status, surroundings);
-    let outages = find_outages(&prediction);
+    let outages = find_outages(&prediction, known);
     let Prediction { forecast, defects, assumptions, .. } = prediction;
 
     let fencing = |node: String| Disruption { subject: node, ..Disruption::default() };
@@ -251,14 +253,11 @@ impl Preview {
         let (current, old) = (&status.input, &status.input.cib);
         let edits = edits::find(old, new);
         let changed = with_configuration(old, new).unwrap_or_else(|| old.clone());
-        let baseline = try_cib(current, old.clone(), &Surroundings { rejected: [].into(), ..surroundings.clone() });
-        let Preview { mut outages, mut assumptions, disruptions, calls, .. } =
-            try_cib(current, changed.clone(), surroundings);
+        let baseline =
+            try_cib(current, old.clone(), &Surroundings { rejected: [].into(), ..surroundings.clone() }, &[]);
+        let Preview { outages, mut assumptions, disruptions, calls, .. } =
+            try_cib(current, changed.clone(), surroundings, &baseline.outages);
 
-        outages.retain(|own| {
-            let is_known = |name| baseline.outages.iter().any(|known| known.resources.contains(name));
-            !baseline.outages.contains(own) && (own.resources.is_empty() || !own.resources.iter().all(is_known))
-        });
         let changed = Status::read(input_like(current, changed));
         let ids = reconfigured(&status, &changed).into_iter().map(|(_, rsc)| &changed.resources.definition(rsc).id);
         assumptions.splice(0..0, ids.map(|id| format!("the new parameters of {id} are not tested")));
@@ -277,8 +276,8 @@ impl Preview {
             }
             for (index, edit) in edits.iter().enumerate() {
                 let chosen = edits.iter().enumerate().filter(|(own, _)| (*own == index) == is_alone);
-                let found =
-                    try_cib(current, edits::apply(old, new, chosen.map(|(_, edit)| edit)), surroundings).disruptions;
+                let found = try_cib(current, edits::apply(old, new, chosen.map(|(_, edit)| edit)), surroundings, &[])
+                    .disruptions;
                 for own in &open {
                     if found.iter().any(|other| other.is_like(&disruptions[*own])) == is_alone {
                         disruptions[*own].causes.push(edit.clone());

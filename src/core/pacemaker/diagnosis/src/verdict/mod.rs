@@ -101,7 +101,7 @@ impl Verdict {
         findings.extend(unanswered.iter().map(Unanswered::finding));
         findings.extend(status.nodes.ids().filter_map(|node| of_node(status, node, &plan, fencing)));
         findings.extend(fencing::find(&plan, fencing, agent_runs));
-        findings.extend(of_resources(&plan, status, status.resources.outermost()));
+        findings.extend(of_resources(&plan, status, status.resources.outermost(), |_| true));
         let failures = of_failures(status, &findings);
         findings.extend(failures);
         findings.extend(of_bans(&plan));
@@ -285,9 +285,15 @@ fn of_node(status: &Status, id: NodeIndex, plan: &Plan, history: &[HistoryEntry]
     Some(Finding { severity: Severity::Critical, text, resources, ..finding })
 }
 
-/// Judges some outermost resources. `plan` is that for `status`.
-pub(crate) fn of_resources(plan: &Plan, status: &Status, tops: &[RscId]) -> Vec<Finding> {
-    merge(tops.iter().flat_map(|top| of_resource(status, plan, *top))).collect()
+/// Judges some outermost resources, and merges the findings that `is_wanted` selects. `plan` is that for `status`.
+pub(crate) fn of_resources(
+    plan: &Plan,
+    status: &Status,
+    tops: &[RscId],
+    is_wanted: impl Fn(&Finding) -> bool,
+) -> Vec<Finding> {
+    let symptoms = tops.iter().flat_map(|top| of_resource(status, plan, *top));
+    merge(symptoms.filter(|symptom| is_wanted(&symptom.finding))).collect()
 }
 
 /// Judges an outermost resource and everything inside it.

@@ -126,6 +126,16 @@ fn only_a_stop_that_nobody_has_asked_for_is_an_outage() {
 }
 
 #[test]
+fn a_change_is_not_blamed_for_a_service_that_is_down_already() {
+    let setup = Setup { nodes: 2, resources: Setup::shop().resources + &primitive("mail", ""), ..Setup::shop() };
+    let mut cib = setup.and(&location("no-n2", "mail", "n2", "-INFINITY")).running();
+    cib = crate::transit(&with_standby(input(&cib), "n1").expect("a node"));
+
+    let outages = preview(&cib, &with_standby(input(&cib), "n2").expect("a node")).outages;
+    assert_eq!(Vec::from_iter(outages.iter().flat_map(|outage| &outage.resources)), ["db", "web"]);
+}
+
+#[test]
 fn changed_parameters_are_not_tested() {
     let cib = Setup::shop().running();
     assert_eq!(
