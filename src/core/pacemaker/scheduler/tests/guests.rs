@@ -1,7 +1,7 @@
 //! Resources on guests, where the reference decides badly.
 
 use core_cib_model::values::DateTime;
-use core_scheduler::{Settings, schedule};
+use core_scheduler::{Events, Settings, inject, schedule};
 use core_status::{Input, Status};
 use core_xml::{Document, Limits};
 
@@ -36,16 +36,43 @@ const CIB: &str = "\
   </status>
 </cib>";
 
+fn read(cib: Document) -> Status {
+    Status::read(Input::new(cib, DateTime::from_timestamp(0), core_types::Release::OLDEST))
+}
+
 /// The reference starts the members on different guests, because it does not know the names of guests that are down.
 #[test]
 fn a_group_starts_on_one_guest() {
     let cib = Document::parse(CIB, Limits::default()).unwrap();
-    let status = Status::read(Input::new(cib, DateTime::from_timestamp(0), core_types::Release::OLDEST));
-    let summary = schedule(status, Settings::default()).summary();
+    let summary = schedule(read(cib), Settings::default()).summary();
     let place = |name: &str| {
         let line = summary.iter().find(|line| line.split_whitespace().nth(1) == Some(name));
         line.and_then(|line| line.split_once('(')).map(|(_, place)| place.trim())
     };
     assert_eq!(place("apache"), Some("guest1 )"), "{summary:#?}");
     assert_eq!(place("ip"), place("apache"));
+}
+
+/// The reference only waits for one stop, and recovers the guest's resources while it may still run on the other node.
+#[test]
+fn a_guest_is_fenced_once_its_container_has_stopped_everywhere() {
+    let device = "<resources><primitive id='power' class='stonith' type='fence_apc'/>";
+    let cib = CIB.replace("value='false'", "value='true'").replace("<resources>", device);
+    let cib = Document::parse(&cib, Limits::default()).unwrap();
+    let results = ["vm1_start_0@node1=0", "guest1_start_0@node1=0", "vm1_monitor_10000@node1=1", "vm1_start_0@node2=0"];
+    let events = Events { results: results.map(str::to_owned).into(), ..Events::default() };
+    let (cib, _) = inject(&read(cib.clone()), cib, &events, 1000).unwrap();
+
+    let graph = schedule(read(cib), Settings::default()).write_graph(0);
+    let named = |parent, key| {
+        graph.walk(parent).nodes().filter(|it| graph.attribute(*it, "operation_key") == Some(key)).collect::<Vec<_>>()
+    };
+    let is_fencing =
+        |synapse: &_| !named(graph.child(*synapse, Some("action_set")).unwrap(), "stonith-guest1-reboot").is_empty();
+    let fencing = graph.elements(graph.root()).find(is_fencing).expect("the guest is fenced");
+
+    let mut hosts: Vec<_> =
+        named(fencing, "vm1_stop_0").into_iter().filter_map(|stop| graph.attribute(stop, "on_node")).collect();
+    hosts.sort_unstable();
+    assert_eq!(hosts, ["node1", "node2"]);
 }

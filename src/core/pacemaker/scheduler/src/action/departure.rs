@@ -127,16 +127,21 @@ fn reset_guest(draft: &mut Draft, node: NodeIndex) {
     let method = if newest(container, Task::Start).is_some() { FenceAction::Reboot } else { FenceAction::Off };
     let fence = require_fencing(draft, node, Some(method), Some("guest is unclean".into()));
     draft[fence].make_pseudo();
-    let cause = match stop {
+
+    // If the container may be active on several nodes, any of them can have the guest. Upstream only waits for one.
+    let hosts = container.into_iter().flat_map(|rsc| draft.status[rsc].running_on.iter().map(move |host| (rsc, *host)));
+    let others = hosts.filter_map(|(rsc, host)| draft.actions.newest(rsc, &Task::Stop, Some(host)));
+    let stops: Vec<ActionId> = stop.into_iter().chain(others.filter(|other| Some(*other) != stop)).collect();
+    for stop in stops {
         // the container stops because its own node is fenced
-        Some(stop) if draft[stop].is(ActionFlags::PSEUDO) => {
-            draft[stop].node.map(|host| require_fencing(draft, host, None, None))
+        let is_implied = draft[stop].is(ActionFlags::PSEUDO);
+        let cause =
+            if is_implied { draft[stop].node.map(|host| require_fencing(draft, host, None, None)) } else { Some(stop) };
+        if let Some(cause) = cause {
+            draft.link(cause, fence, OrderFlags::NEEDS_FIRST | OrderFlags::IMPLIES_THEN);
         }
-        stop => stop,
-    };
-    if let Some(cause) = cause {
-        draft.link(cause, fence, OrderFlags::NEEDS_FIRST | OrderFlags::IMPLIES_THEN);
-    } else if let Some(disconnection) = disconnection.filter(|_| stop.is_none()) {
+    }
+    if let Some(disconnection) = disconnection.filter(|_| stop.is_none()) {
         draft.link(disconnection, fence, OrderFlags::OPTIONAL);
     }
     Fencing { draft, fence, node }.order_resources();
