@@ -12,6 +12,7 @@ use crate::{
     decision::{FencingDecision, RemoteDecision},
     executor::{Executor, Known},
     interface::{Action, ConnectFailure, Greeting, RemoteAction},
+    operation::Operation,
     timers::{ConnectionTimer, Timer},
 };
 use core_agents::{ExecStatus, ocf};
@@ -345,10 +346,21 @@ impl Remotes {
     }
 
     /// Fails the monitors of a connection at once if its node was fenced. The connection may seem to be open for a while.
+    ///
+    /// One that was lost before its first monitor is recorded as stopped. While its history shows the start, the node counts as
+    /// online again after each fencing, and the operations that then fail there would get it fenced for ever.
     pub(crate) fn fail_connection(&mut self, node: &str, executor: &mut Executor, context: &mut Context) {
-        if let Some(connection) = self.connections.get_mut(node).filter(|known| known.phase == Phase::Open) {
+        let Some(connection) = self.connections.get_mut(node) else { return };
+        if connection.phase == Phase::Open {
             connection.is_fenced = true;
-            fail_monitors(node, "Remote node was fenced", executor, context);
+            return fail_monitors(node, "Remote node was fenced", executor, context);
+        }
+
+        let seems_started =
+            executor.active_resources(context).contains(&node) && !executor.ends_with_failure(&context.own.name, node);
+        let is_on_it = |operation: &Operation| operation.is_on_connection() && operation.resource == node;
+        if seems_started && executor.pending_numbers(is_on_it).is_empty() {
+            record_stopped_connection(node, executor, context);
         }
     }
 
