@@ -5,6 +5,7 @@ use super::{
     fence::unfence_for_device,
 };
 use crate::{ActionFlags, Draft, Key, OrderFlags, Reason};
+use core_agents::ocf;
 use core_cib_model::{status::names, values::format_millis_with};
 use core_status::{
     DeferredCheck, DefinitionId, Difference, Digests, Failures, History, HistoryEntry, NodeIndex, PARAMETER_CHANGE,
@@ -291,7 +292,8 @@ fn repeats_start(status: &mut Status, rsc: RscId, entry: &HistoryEntry, node: No
         return false;
     }
 
-    [Task::Start, Task::Promote, Task::MigrateFrom].into_iter().any(|task| {
+    let promotion = matches!(entry.code, ocf::PROMOTED | ocf::DEGRADED_PROMOTED).then_some(Task::Promote);
+    [Task::Start, Task::MigrateFrom].into_iter().chain(promotion).any(|task| {
         Digests::compare(status, rsc, &HistoryEntry { task, ..entry.clone() }, node).change == Difference::None
     })
 }
