@@ -1,6 +1,6 @@
 //! Finds out why services stay down after a fault, and why a node is not fenced.
 
-use super::{Bench, Down, Fault, Outlook, evidence, fault::monitor_of, timeouts::timeout_of};
+use super::{Bench, Down, Fault, Outlook, evidence, timeouts::timeout_of};
 use crate::{advice, forecast::service_of, readiness::subjects::read_locations};
 use core_agents::FENCER_LOST;
 use core_cib_model::values::INFINITY;
@@ -57,22 +57,6 @@ impl Bench {
             all.extend(self.find_endless_wait(outlook.fault.node(), survivors.len()));
         }
         all
-    }
-
-    /// Returns why no monitor watches the connection to a remote node. `None` if one does, or if this is another kind of node.
-    pub(super) fn why_unwatched(&self, node: &str) -> Option<Down> {
-        let status = &self.status;
-        let connection = status[status.nodes.find(node)?].connection?;
-        let host = &status[*status[connection].running_on.first()?];
-
-        if host.maintenance {
-            let reason = format!("nothing monitors its connection while {} is in maintenance", host.name);
-            return Some(Down::because(reason, advice::MAINTENANCE));
-        }
-        let advice = format!("Add a monitor operation with an interval to {}", status[connection].id);
-        monitor_of(status, connection, Role::Started)
-            .is_none()
-            .then(|| Down::because("its connection has no monitor".to_owned(), advice))
     }
 
     /// Returns the services that only a remote node has, if `delegates` nodes would try to connect to it for ever. Their starts

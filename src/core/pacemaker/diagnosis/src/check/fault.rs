@@ -7,7 +7,7 @@ use super::{
     with_elections,
 };
 use crate::{
-    Call, Certainty, Finding, Services, Severity,
+    Call, Certainty, Finding, Services, Severity, advice,
     forecast::{Forecast, delegates, service_of, services_on},
     group_by,
 };
@@ -363,6 +363,22 @@ impl Bench {
             assumptions: Vec::new(),
             is_due_to_device: false,
         })
+    }
+
+    /// Returns why no monitor watches the connection to a remote node. `None` if one does, or if this is another kind of node.
+    fn why_unwatched(&self, node: &str) -> Option<Down> {
+        let status = &self.status;
+        let connection = status[status.nodes.find(node)?].connection?;
+        let host = &status[*status[connection].running_on.first()?];
+
+        if host.maintenance {
+            let reason = format!("nothing monitors its connection while {} is in maintenance", host.name);
+            return Some(Down::because(reason, advice::MAINTENANCE));
+        }
+        let advice = format!("Add a monitor operation with an interval to {}", status[connection].id);
+        monitor_of(status, connection, Role::Started)
+            .is_none()
+            .then(|| Down::because("its connection has no monitor".to_owned(), advice))
     }
 
     /// Repeats a simulation while it has new starts on nodes that are not ready. Returns the last repetition, and those starts.
