@@ -85,8 +85,9 @@ impl Run {
             context.log(Level::Info, "execute_rsc_action", text);
             self.finish_action(number, true, context);
 
-            // Only an abort stops what waits for the action. Nothing needs a notification, and the next plan would have it again.
-            if step.task != Task::Notify {
+            // Only an abort stops what waits for the action. Nothing elsewhere needs a notification or a cancellation, and the next
+            // plan would have it again.
+            if !matches!(step.task, Task::Notify | Task::Cancel) {
                 self.abort_transition("Node failure", context);
             }
             return;
