@@ -57,7 +57,7 @@ impl<U: Ord + Copy> AdmissionGate<U> {
         let counts: Vec<(usize, U)> = self.0.borrow().iter().map(|(user, all)| (all.len(), *user)).collect();
         let is_full = counts.iter().map(|(count, _)| count).sum::<usize>() >= total_max;
         let own = counts.iter().find(|(count, other)| *other == user && *count >= own_max);
-        // The new handshake counts, and its user loses a tie. Otherwise two users would take a place from each other in turn.
+        // The new handshake counts, and its user loses a tie. Otherwise two users would keep evicting each other.
         let most = counts.iter().max_by_key(|(count, other)| (count + usize::from(*other == user), *other == user));
         if let Some((_, loser)) = own.or(most.filter(|_| is_full))
             && !self.drop_oldest(*loser)

@@ -106,6 +106,11 @@ impl Operation {
         core_peers::is_connection(self.agent.provider.as_deref(), Some(&self.agent.kind))
     }
 
+    /// Returns whether this operation is one on the connection to this remote node.
+    pub(crate) fn is_on_connection_to(&self, node: &str) -> bool {
+        self.is_on_connection() && self.resource == node
+    }
+
     /// Returns the value of the parameter `CRM_meta_<name>`.
     pub(crate) fn meta(&self, name: &str) -> Option<&str> {
         self.parameters.get(&format!("CRM_meta_{name}")).map(String::as_str)

@@ -12,7 +12,6 @@ use crate::{
     decision::{FencingDecision, RemoteDecision},
     executor::{Executor, Known},
     interface::{Action, ConnectFailure, Greeting, RemoteAction},
-    operation::Operation,
     timers::{ConnectionTimer, Timer},
 };
 use core_agents::{ExecStatus, ocf};
@@ -358,8 +357,8 @@ impl Remotes {
 
         let seems_started =
             executor.active_resources(context).contains(&node) && !executor.ends_with_failure(&context.own.name, node);
-        let is_on_it = |operation: &Operation| operation.is_on_connection() && operation.resource == node;
-        if seems_started && executor.pending_numbers(is_on_it).is_empty() {
+        let is_idle = executor.pending_numbers(|operation| operation.is_on_connection_to(node)).is_empty();
+        if seems_started && is_idle {
             record_stopped_connection(node, executor, context);
         }
     }

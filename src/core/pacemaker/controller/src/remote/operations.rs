@@ -93,8 +93,7 @@ impl Remotes {
 
 /// Fails all recurring monitors of a connection. Without one, the next operation on its node shows the loss.
 pub(super) fn fail_monitors(node: &str, reason: &str, executor: &mut Executor, context: &mut Context) {
-    let is_meant =
-        |operation: &Operation| operation.is_on_connection() && operation.resource == node && operation.interval > 0;
+    let is_meant = |operation: &Operation| operation.is_on_connection_to(node) && operation.interval > 0;
     for number in executor.pending_numbers(is_meant) {
         end_on_connection(number, FAILED, reason, executor, context);
     }
@@ -119,8 +118,7 @@ pub(super) fn end_on_connection(
 
 /// Records that a connection was stopped although the cluster has not ordered it.
 pub(super) fn record_stopped_connection(node: &str, executor: &mut Executor, context: &mut Context) {
-    let is_meant = |operation: &Operation| operation.is_on_connection() && operation.resource == node;
-    for number in executor.pending_numbers(is_meant) {
+    for number in executor.pending_numbers(|operation| operation.is_on_connection_to(node)) {
         context.stop_connection_timers(number);
         executor.end_pending(number, true, context);
     }

@@ -350,7 +350,6 @@ impl Bench {
         let cause = self.why_unwatched(node)?;
 
         let left = services_on(&self.status, |other| self.status[other].name != *node);
-        let changed = self.services.iter().filter(|(name, before)| left.get(*name) != Some(before));
         let lost: Vec<String> = self.services.keys().filter(|name| self.has_lost(name, &left)).cloned().collect();
         Some(Outlook {
             fault: fault.clone(),
@@ -359,7 +358,7 @@ impl Bench {
             unfenced: Vec::new(),
             down: Vec::from_iter((!lost.is_empty()).then_some(Down { resources: lost, ..cause })),
             restarted: Vec::new(),
-            changed: changed.map(|(name, _)| (name.clone(), left.get(name).cloned().unwrap_or_default())).collect(),
+            changed: self.changes_to(&left),
             assumptions: Vec::new(),
             is_due_to_device: false,
         })
@@ -457,6 +456,13 @@ impl Bench {
         now.get(name).is_none_or(Vec::is_empty) || (has_promoted(&self.services) && !has_promoted(now))
     }
 
+    /// Returns the services whose instances differ if only these are `working`, each with its instances then.
+    fn changes_to(&self, working: &Services) -> Services {
+        let names = self.services.keys().chain(working.keys());
+        let changed = names.filter(|name| self.services.get(*name) != working.get(*name));
+        changed.map(|name| (name.clone(), working.get(name).cloned().unwrap_or_default())).collect()
+    }
+
     /// Returns what differs after a simulation, without any reasons.
     fn compare(&self, fault: Fault, forecast: &Forecast) -> Outlook {
         let status = forecast.last.status();
@@ -475,12 +481,10 @@ impl Bench {
 
         let mut working = forecast.services.clone();
         working.extend(abandoned_services(&fault, forecast));
-        let names = self.services.keys().chain(working.keys());
-        let changed = names.filter(|name| self.services.get(*name) != working.get(*name));
         Outlook {
             has_quorum: status.options.has_quorum,
             unfenced: unclean.filter(|name| was_clean(name) && !forecast.fenced.contains(name)).collect(),
-            changed: changed.map(|name| (name.clone(), working.get(name).cloned().unwrap_or_default())).collect(),
+            changed: self.changes_to(&working),
             fenced: forecast.fenced.clone(),
             down: Vec::new(),
             restarted: restarted.into_iter().cloned().collect(),
