@@ -65,6 +65,7 @@ departures! {
     UnguardedNodesStopCleanly: "A node that lacks its watchdog stops its resources before it leaves",
     EarlierBootWasFenced: "A node keeps running because it was fenced before it started",
     RemoteNodesFenceThemselves: "sbd resets a remote node that loses the cluster, because watchdog fencing relies on that",
+    GuestsStopEverywhere: "A guest counts as fenced only after its container has stopped on this node, too",
     ReturnedNodesAreFencedAgain: "A request does not share a fencing or unfencing whose target may have rebooted since",
     HungDelegatesComeLast: "Another node runs the fence device because the last attempt has timed out",
 }

@@ -53,14 +53,14 @@ fn a_group_starts_on_one_guest() {
     assert_eq!(place("ip"), place("apache"));
 }
 
-/// The reference only waits for one stop, and recovers the guest's resources while it may still run on the other node.
-#[test]
-fn a_guest_is_fenced_once_its_container_has_stopped_everywhere() {
+/// Returns the nodes on which `vm1` must stop before its failed guest counts as fenced. It runs on node1, and has further `results`.
+fn hosts_before_fencing(results: &[&str], disabled: &str) -> Vec<String> {
     let device = "<resources><primitive id='power' class='stonith' type='fence_apc'/>";
-    let cib = CIB.replace("value='false'", "value='true'").replace("<resources>", device);
+    let options = format!("value='true'/><nvpair id='switch' name='disabled-safeguards' value='{disabled}'");
+    let cib = CIB.replace("value='false'", &options).replace("<resources>", device);
     let cib = Document::parse(&cib, Limits::default()).unwrap();
-    let results = ["vm1_start_0@node1=0", "guest1_start_0@node1=0", "vm1_monitor_10000@node1=1", "vm1_start_0@node2=0"];
-    let events = Events { results: results.map(str::to_owned).into(), ..Events::default() };
+    let results = ["vm1_start_0@node1=0", "guest1_start_0@node1=0", "vm1_monitor_10000@node1=1"].iter().chain(results);
+    let events = Events { results: results.map(ToString::to_string).collect(), ..Events::default() };
     let (cib, _) = inject(&read(cib.clone()), cib, &events, 1000).unwrap();
 
     let graph = schedule(read(cib), Settings::default()).write_graph(0);
@@ -71,8 +71,23 @@ fn a_guest_is_fenced_once_its_container_has_stopped_everywhere() {
         |synapse: &_| !named(graph.child(*synapse, Some("action_set")).unwrap(), "stonith-guest1-reboot").is_empty();
     let fencing = graph.elements(graph.root()).find(is_fencing).expect("the guest is fenced");
 
-    let mut hosts: Vec<_> =
-        named(fencing, "vm1_stop_0").into_iter().filter_map(|stop| graph.attribute(stop, "on_node")).collect();
+    let hosts = named(fencing, "vm1_stop_0").into_iter().filter_map(|stop| graph.attribute(stop, "on_node"));
+    let mut hosts: Vec<_> = hosts.map(str::to_owned).collect();
     hosts.sort_unstable();
-    assert_eq!(hosts, ["node1", "node2"]);
+    hosts
+}
+
+#[test]
+fn guests_stop_everywhere_prevents_a_recovery_while_the_guest_may_run() {
+    let second_copy = ["vm1_start_0@node2=0"];
+
+    assert_eq!(hosts_before_fencing(&second_copy, "GuestsStopEverywhere").len(), 1);
+    assert_eq!(hosts_before_fencing(&second_copy, "none"), ["node1", "node2"]);
+}
+
+#[test]
+fn guests_stop_everywhere_leaves_a_guest_with_one_host_alone() {
+    for disabled in ["GuestsStopEverywhere", "none"] {
+        assert_eq!(hosts_before_fencing(&[], disabled), ["node1"]);
+    }
 }

@@ -88,6 +88,9 @@ fn look_up(safeguard: Departure) -> (&'static [Need], &'static str) {
         Departure::RemoteNodesFenceThemselves => {
             (&[Watchdog, RemoteNodes], "sbd resets a remote node that loses the cluster and is not reconnected in time")
         }
+        Departure::GuestsStopEverywhere => {
+            (&[Fencing, Guests], "a guest that may be active on several nodes is stopped on all before its recovery")
+        }
         Departure::ReturnedNodesAreFencedAgain => {
             (&[Fencing], "a fencing from before a node's reboot does not count for a later request")
         }

@@ -6,6 +6,7 @@
 use super::{fence::require_fencing, notify::notify_after_fencing};
 use crate::{ActionFlags, ActionId, Draft, Key, OrderFlags};
 use core_cib_model::values::FenceAction;
+use core_messages::departure::Departure as Safeguard;
 use core_status::{NodeIndex, RscFlags, RscId, StartRequirement, Status, Task};
 use core_types::Level;
 
@@ -118,20 +119,20 @@ fn fence(draft: &mut Draft, node: NodeIndex) -> ActionId {
     fence
 }
 
-/// Creates the pseudo-action that stands for fencing a guest. It follows the stop of the guest's container, or the fencing of
-/// its host, or else the stop of its connection.
+/// Creates the pseudo-action that stands for fencing a guest. It follows the stops of the guest's container, or the fencing of
+/// its hosts, or else the stop of its connection.
 fn reset_guest(draft: &mut Draft, node: NodeIndex) {
     let newest = |rsc: Option<RscId>, task| draft.actions.newest(rsc?, &task, None);
     let container = draft.status.guest_container(node);
-    let (stop, disconnection) = (newest(container, Task::Stop), newest(draft.status[node].connection, Task::Stop));
+    let disconnection = newest(draft.status[node].connection, Task::Stop);
     let method = if newest(container, Task::Start).is_some() { FenceAction::Reboot } else { FenceAction::Off };
     let fence = require_fencing(draft, node, Some(method), Some("guest is unclean".into()));
     draft[fence].make_pseudo();
 
-    // If the container may be active on several nodes, any of them can have the guest. Upstream only waits for one.
-    let hosts = container.into_iter().flat_map(|rsc| draft.status[rsc].running_on.iter().map(move |host| (rsc, *host)));
-    let others = hosts.filter_map(|(rsc, host)| draft.actions.newest(rsc, &Task::Stop, Some(host)));
-    let stops: Vec<ActionId> = stop.into_iter().chain(others.filter(|other| Some(*other) != stop)).collect();
+    let stops = container.map_or_default(|container| stops_that_end_guest(draft, container));
+    if let Some(disconnection) = disconnection.filter(|_| stops.is_empty()) {
+        draft.link(disconnection, fence, OrderFlags::OPTIONAL);
+    }
     for stop in stops {
         // the container stops because its own node is fenced
         let is_implied = draft[stop].is(ActionFlags::PSEUDO);
@@ -141,10 +142,23 @@ fn reset_guest(draft: &mut Draft, node: NodeIndex) {
             draft.link(cause, fence, OrderFlags::NEEDS_FIRST | OrderFlags::IMPLIES_THEN);
         }
     }
-    if let Some(disconnection) = disconnection.filter(|_| stop.is_none()) {
-        draft.link(disconnection, fence, OrderFlags::OPTIONAL);
-    }
     Fencing { draft, fence, node }.order_resources();
+}
+
+/// Returns the stops after which a container's guest is down. Upstream only takes the newest, but if the container may be active
+/// on several nodes, any of them can have the guest.
+fn stops_that_end_guest(draft: &mut Draft, container: RscId) -> Vec<ActionId> {
+    let mut stops = Vec::from_iter(draft.actions.newest(container, &Task::Stop, None));
+
+    for host in draft.status[container].running_on.clone() {
+        if let Some(stop) = draft.actions.newest(container, &Task::Stop, Some(host))
+            && !stops.contains(&stop)
+            && draft.status.depart(Safeguard::GuestsStopEverywhere, container, Some(host))
+        {
+            stops.push(stop);
+        }
+    }
+    stops
 }
 
 /// The fencing of a node, around which the actions of resources are ordered.
