@@ -1,6 +1,6 @@
 //! The election of the writer.
 
-use crate::{Action, Attributes};
+use crate::{Action, Attributes, outbox::Need};
 use core_messages::{attributes, election::Vote};
 use core_peers::election::{Standing, Step};
 use core_types::{Level, Now};
@@ -47,6 +47,8 @@ impl Attributes {
                 self.confirm_own_values();
                 self.send_table(None);
                 self.outbox.take_over();
+                // After a merge, the other nodes' CIBs lack values that the local one has.
+                self.queue_all(Need::Always);
                 self.queue_all_alerts();
             }
         }

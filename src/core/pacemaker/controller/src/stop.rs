@@ -10,7 +10,7 @@ use crate::{
     leadership::Leadership,
     message::Message,
     node_entries::write_states,
-    peers::{Expected, Leaving, Progress},
+    peers::{Expected, Leaving},
     state::State,
     timers::Timer,
 };
@@ -164,12 +164,9 @@ impl Stop {
     /// Ends this controller without the DC's order. That is no clean shutdown while an agent changes a resource, or if one
     /// may be active without a history that says so. The next plan could start it elsewhere.
     pub(crate) fn escalate(&self, executor: &mut Executor, context: &mut Context) {
-        // A node that has yet to join lacks the histories, and may be the next DC. Only startup probes make it wait for this one.
-        let has_newcomer = context.leads && context.peers.count(Progress::Confirmed) < context.peers.active_count();
         let shown = executor.active_resources(context);
-        let is_shown =
-            |resource: &str| shown.contains(&resource) || executor.ends_with_failure(&context.own.name, resource);
-        let is_hidden = |resource: &str| (has_newcomer && !context.options.has_probes) || !is_shown(resource);
+        let is_hidden =
+            |resource: &str| !shown.contains(&resource) && !executor.ends_with_failure(&context.own.name, resource);
         let is_unaccounted =
             executor.changes_resources() || context.evidence.active_on(&context.own.name).any(is_hidden);
 

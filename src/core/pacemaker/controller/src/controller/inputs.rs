@@ -2,6 +2,7 @@
 
 use super::machine::Controller;
 use crate::{
+    attributes::refresh_attributes,
     cib::{Call, query},
     decision::Decision,
     diff::findings,
@@ -9,7 +10,7 @@ use crate::{
     graph::Graph,
     history::Histories,
     interface::{ConnectFailure, FencerPurpose, Greeting, NoResult},
-    join::{handle_replaced, handle_stored_history, time_out_offer, write_start_state},
+    join::{hand_over_histories, handle_replaced, handle_stored_history, time_out_offer, write_start_state},
     leadership::{join_again, step_down},
     load::Load,
     membership::{
@@ -398,6 +399,7 @@ impl Controller {
                     self.finish_call(number, Err(CibError::TimedOut.rc()));
                 }
             }
+            Timer::AttributeRefresh => self.step(|_, context| refresh_attributes(context)),
             Timer::Attributes => self.step(|parts, context| parts.plan.stop_awaiting_attributes(context)),
             Timer::Delay | Timer::History => self.request_plan("I_PE_CALC"),
             Timer::Quorum => self.step(|parts, context| parts.run.abort_transition("Quorum gained", context)),
@@ -426,6 +428,7 @@ impl Controller {
             }
             Timer::Escalation => {
                 self.log(Level::Error, "crm_timer_popped", "Shutdown Escalation just popped: stopping without the DC");
+                self.step(|parts, context| hand_over_histories(&parts.executor, &parts.remotes, context));
                 self.step(|parts, context| parts.stop.escalate(&mut parts.executor, context));
             }
         }

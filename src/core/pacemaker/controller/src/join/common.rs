@@ -1,14 +1,15 @@
 //! What the DC and the members both need for a join.
 
 use crate::{
-    cib::{Fields, append_history, append_state},
+    cib::{AS_DC, Fields, append_history, append_state, modify},
     context::Context,
     executor::Executor,
-    peers::Entry,
+    peers::{Entry, Progress},
     remote::Remotes,
     report::Report,
 };
 use core_cib_model::{status::names::STATUS, values::NodeName};
+use core_messages::{cib::CallOptions, departure::Departure};
 use core_types::leading_integer;
 use core_xml::Document;
 
@@ -35,6 +36,19 @@ pub(super) fn own_states(executor: &Executor, remotes: &Remotes, context: &Conte
     remotes.append_remote_states(&mut status, ORIGIN, executor, context);
     let nodes = [context.own.name.clone()].into_iter().chain(remotes.connected_nodes().into_iter().map(NodeName::from));
     (status, nodes.map(|node| executor.report_running(node.into(), context)).collect())
+}
+
+/// Writes the DC's histories to the CIBs of nodes that have yet to join, before it leaves without stopping its resources.
+///
+/// One of those nodes will be the next DC. Without startup probes, nothing else tells it what still runs here.
+pub(crate) fn hand_over_histories(executor: &Executor, remotes: &Remotes, context: &mut Context) {
+    let is_join_under_way = context.leads && context.peers.count(Progress::Confirmed) < context.peers.active_count();
+    let is_needed = is_join_under_way && !context.options.has_probes;
+
+    if is_needed && context.depart(Departure::EvidenceOutlivesHistory, &context.own.name) {
+        let (status, _) = own_states(executor, remotes, context);
+        context.write_cib("the histories of this node", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
+    }
 }
 
 #[cfg(test)]

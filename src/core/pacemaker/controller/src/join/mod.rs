@@ -10,6 +10,7 @@ mod member;
 mod messages;
 mod replaced;
 
+pub(crate) use common::hand_over_histories;
 pub(crate) use leader::{DcJoin, handle_announcement, handle_replaced, handle_stored_history, time_out_offer};
 pub(crate) use member::{MemberJoin, write_start_state};
 pub(crate) use messages::{Answer, Confirmation, JoinRequest, Offer};
