@@ -138,17 +138,32 @@ impl Attributes {
             for command in offline.into_iter().filter_map(cib::delete_offline) {
                 self.add_action(Action::Delete(command));
             }
-            // From a restored CIB, this value would skip an unfencing. A member removes its strays too late for the DC's
-            // plan, and a remote node has no daemon for that.
-            for (id, _) in stored.iter().filter(|(_, pairs)| pairs.contains_key(UNFENCED_ATTRIBUTE)) {
-                let member = self.nodes.members().iter().find(|member| member.node.to_string() == *id);
-                let host = member.map(|member| member.name.as_str()).or(self.remotes.has(id).then_some(id));
-                let is_stray = |host: &str| !host.is_empty() && self.table.value(UNFENCED_ATTRIBUTE, host).is_none();
-                if self.awaited.is_empty() && host.is_some_and(is_stray) {
-                    self.add_action(Action::Delete(cib::delete_value(id, UNFENCED_ATTRIBUTE)));
+            self.erase_restored_values(&stored);
+            self.queue_all(Need::IfChanged);
+        }
+    }
+
+    /// Deletes the values in a restored CIB that no daemon has, if they would skip an unfencing or keep a remote node down.
+    ///
+    /// A member removes its strays too late for the DC's plan, and a remote node has no daemon for that.
+    fn erase_restored_values(&mut self, stored: &BTreeMap<&str, BTreeMap<&str, cib::Stored<'_>>>) {
+        if !self.awaited.is_empty() {
+            return;
+        }
+
+        for (id, pairs) in stored {
+            let member = self.nodes.members().iter().find(|member| member.node.to_string() == *id);
+            let (host, harmful) = match member {
+                Some(member) if !member.name.is_empty() => (member.name.to_string(), &[UNFENCED_ATTRIBUTE][..]),
+                None if self.remotes.has(id) => ((*id).to_owned(), &[UNFENCED_ATTRIBUTE, SHUTDOWN_ATTRIBUTE][..]),
+                _ => continue,
+            };
+
+            for name in harmful.iter().filter(|name| pairs.contains_key(**name)) {
+                if self.table.value(name, &host).is_none() {
+                    self.add_action(Action::Delete(cib::delete_value(id, name)));
                 }
             }
-            self.queue_all(Need::IfChanged);
         }
     }
 
