@@ -6,7 +6,7 @@ use super::{
     connections::untangle_connections,
     waits::{awaited_by, inputs, planned},
 };
-use crate::{ActionFlags, ActionId, Draft, LinkId, Reason, action::Origin, graph::belongs_in_graph};
+use crate::{ActionFlags, ActionId, Draft, LinkId, OrderFlags, Reason, action::Origin, graph::belongs_in_graph};
 use core_status::{RscFlags, RscId, Task};
 
 /// Breaks the loops in a plan. Returns whether that has ended migrations; the rules of links must then apply again.
@@ -18,6 +18,7 @@ pub(super) fn break_loops(draft: &mut Draft) -> bool {
             _ => {}
         }
     }
+    drop_wishes_against_guests(draft);
     untangle_connections(draft);
     end_stuck_migrations(draft) | end_migrations_without_departure(draft)
 }
@@ -66,6 +67,26 @@ fn probe_before_unfencing(draft: &mut Draft, unfencing: ActionId) {
         let later = draft.links[link].then;
         if draft[later].key.is_once(&Task::Monitor) && earlier.contains(&later) {
             draft.links[link].disable();
+        }
+    }
+}
+
+/// A guest's resources start after its container and stop before it. An optional order that asks for the opposite gives way.
+fn drop_wishes_against_guests(draft: &mut Draft) {
+    let containers: Vec<RscId> =
+        draft.status.nodes.ids().filter_map(|node| draft.status.guest_container(node)).collect();
+
+    for container in containers {
+        let (starts, stops) = (planned(draft, container, Task::Start), planned(draft, container, Task::Stop));
+        let before_start = starts.iter().flat_map(|start| draft.links.before(*start));
+        let after_stop = stops.iter().flat_map(|stop| draft.links.after(*stop));
+
+        for id in before_start.chain(after_stop).copied().collect::<Vec<_>>() {
+            let link = draft.links[id];
+            let is_wish = link.source.is_some() && link.kinds == OrderFlags::OPTIONAL;
+            if is_wish && awaited_by(draft, vec![link.first]).contains(&link.then) {
+                draft.links[id].disable();
+            }
         }
     }
 }
