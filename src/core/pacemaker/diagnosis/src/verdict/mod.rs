@@ -13,7 +13,7 @@ use crate::{
 use core_agents::ocf;
 use core_cib_model::values::format_score;
 use core_messages::fencer::HistoryEntry;
-use core_scheduler::{Ground, Happening, Plan, Tense, enumerate, with_ticket_losses};
+use core_scheduler::{Bond, Ground, Happening, Plan, Tense, enumerate, with_ticket_losses};
 use core_status::{NodeIndex, Role, RscFlags, RscId, Status};
 use std::collections::{BTreeMap, HashSet};
 
@@ -374,10 +374,15 @@ fn of_stopped(plan: &Plan, rsc: RscId) -> Symptom {
         return Symptom { finding, cause: node.clone(), is_secondary: false };
     }
     let has = |is_meant: fn(&Ground) -> bool| first.motives.iter().any(|motive| is_meant(&motive.ground));
+    // A disabled guest is no excuse for a resource that could run on other nodes, if those were in service.
+    let grounds = || story.end().motives.iter().map(|motive| &motive.ground);
+    let lacks_nodes = grounds().any(|ground| matches!(ground, Ground::Tie { bond: Bond::Inside, .. }))
+        && grounds().any(|ground| matches!(ground, Ground::Node(_)));
+
     let severity = if has(|ground| matches!(ground, Ground::Ticket(_))) {
         // it runs at another site
         Severity::Ok
-    } else if has(|ground| matches!(ground, Ground::Disabled | Ground::StopAll | Ground::Unmanaged)) {
+    } else if !lacks_nodes && has(|ground| matches!(ground, Ground::Disabled | Ground::StopAll | Ground::Unmanaged)) {
         Severity::Warning
     } else {
         Severity::Critical

@@ -42,6 +42,8 @@ struct Simulator<'a> {
     /// Operations that fail.
     failing: &'a [String],
     now: i64,
+    /// Whether a guest loses its history when it is fenced, as in a real cluster. Upstream's simulation keeps it.
+    erases_guests: bool,
 }
 
 impl Plan {
@@ -49,27 +51,24 @@ impl Plan {
     /// `web_start_0@node1=1`. `now` is the time that the history will show, in seconds since 1970.
     #[must_use]
     pub fn simulate(&self, graph: &Document, cib: Document, failing: &[String], now: i64) -> Simulation {
-        self.simulate_with(graph, StatusSection::new(cib, self.status().input.release), failing, now, &|_| true)
+        let (status, section) = (self.status(), StatusSection::new(cib, self.status().input.release));
+        Simulator { status, graph, section, steps: Vec::new(), failing, now, erases_guests: false }.run(&|_| true)
     }
 
     /// Simulates a transition in which all operations succeed, but the fencing of a node only if `can_fence` says so. What
     /// waits for other fencing does not happen. The next transition can be planned from the result.
     #[must_use]
     pub fn simulate_fencing(&self, graph: &Document, can_fence: &dyn Fn(&str) -> bool) -> Simulation {
-        let input = &self.status().input;
+        let (status, input) = (self.status(), &self.status().input);
         let section = StatusSection::new(input.cib.clone(), input.release).without_stale_digests();
-        self.simulate_with(graph, section, &[], input.now.timestamp(), can_fence)
+        let now = input.now.timestamp();
+        Simulator { status, graph, section, steps: Vec::new(), failing: &[], now, erases_guests: true }.run(can_fence)
     }
+}
 
-    fn simulate_with(
-        &self,
-        graph: &Document,
-        section: StatusSection,
-        failing: &[String],
-        now: i64,
-        can_fence: &dyn Fn(&str) -> bool,
-    ) -> Simulation {
-        let mut simulator = Simulator { status: self.status(), graph, section, steps: Vec::new(), failing, now };
+impl Simulator<'_> {
+    fn run(mut self, can_fence: &dyn Fn(&str) -> bool) -> Simulation {
+        let graph = self.graph;
         let mut transition = Transition::read(graph);
         while let Some(action) = transition.start_next() {
             let target = graph.attribute(action.element, names::ON_NODE).filter(|_| action.kind == ActionKind::Fencing);
@@ -77,20 +76,18 @@ impl Plan {
             if target.is_some_and(|target| !is_unfencing() && !can_fence(target)) {
                 continue;
             }
-            let outcome = simulator.simulate_action(&action);
+            let outcome = self.simulate_action(&action);
             transition.finish(&action, outcome);
             if outcome != Outcome::Done {
                 transition.abort(INFINITY);
             }
         }
         let is_complete = transition.end() == End::Complete;
-        let mut cib = simulator.section.finish();
+        let mut cib = self.section.finish();
         core_status::Doubt::remove_all(&mut cib);
-        Simulation { steps: simulator.steps, cib, is_complete }
+        Simulation { steps: self.steps, cib, is_complete }
     }
-}
 
-impl Simulator<'_> {
     /// Simulates an action and records it as a step. Only actions on resources can fail or be refused.
     fn simulate_action(&mut self, action: &Action) -> Outcome {
         let (graph, element) = (self.graph, action.element);
@@ -98,6 +95,10 @@ impl Simulator<'_> {
         match action.kind {
             ActionKind::Pseudo => {
                 let node = graph.attribute(element, names::ON_NODE).map(str::to_owned);
+                let is_fencing = Task::of(&text("operation")) == Task::Fence;
+                if let Some(guest) = node.as_deref().filter(|_| is_fencing && self.erases_guests) {
+                    self.section.erase_node_status(guest);
+                }
                 self.steps.push(Step::Pseudo { key: text(names::OPERATION_KEY), node });
             }
             ActionKind::Cluster => {

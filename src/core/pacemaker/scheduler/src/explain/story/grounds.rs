@@ -197,7 +197,8 @@ impl<'a> MotiveFinder<'a> {
         let (draft, node) = (self.explainer.draft, &self.status[id]);
         let container = self.status.guest_container(id);
         let carrier = container.or(if node.is_unclean() { None } else { node.connection });
-        if let Some(carrier) = carrier.filter(|carrier| !self.explainer.happening(*carrier).is_steady()) {
+        let is_unsteady = |carrier: &RscId| *carrier != self.rsc && !self.explainer.happening(*carrier).is_steady();
+        if let Some(carrier) = carrier.filter(is_unsteady) {
             let is_down = !node.is_usable() || container.is_some();
             if is_down && !node.is_standby() && !node.requests_shutdown() {
                 return Some(self.tie(carrier, Bond::Inside, None));
