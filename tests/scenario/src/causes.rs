@@ -251,7 +251,9 @@ impl Causes {
             Command::Standby(..) | Command::RestoreCib(_) | Command::Connect(_) => self.is_general = true,
             Command::Fence(host) | Command::Confirm(host) => self.record_loss(host),
             // a changed parameter clears the failures
-            Command::SetNote(resource, _) => self.resources.extend(self.failed.get(&resource)),
+            Command::SetNote(resource, _) => {
+                self.resources.extend(self.failed.iter().filter(|other| other.top_id() == resource.top_id()));
+            }
             Command::MoveConnection(target) if self.connected.contains_key(&Host::REMOTE) => {
                 self.record_connection(Host::REMOTE, target);
             }
@@ -323,6 +325,11 @@ impl Causes {
     /// Returns whether a host was asked to stop.
     pub(crate) fn is_stopped(&self, host: Host) -> bool {
         self.stopped.contains(&host)
+    }
+
+    /// Returns whether all other members are in standby.
+    pub(crate) fn is_last_in_service(&self, host: Host) -> bool {
+        Host::MEMBERS.iter().all(|other| *other == host || self.standby.contains(other))
     }
 
     /// Returns the number of members that may be lost or stopped.
@@ -404,7 +411,7 @@ impl Causes {
                 |host: &Host| self.present.contains(&(other, *host)) || configuration.prefers(other, *host);
             self.resources.contains(&other)
                 || (may_forget && self.failed.contains(&other))
-                || (has_loss && (self.steered.contains(&other) || configuration.drags_instances(other)))
+                || (has_loss && (self.steered.contains(&other) || configuration.attracts_instances(other)))
                 || absent.iter().any(is_tied_to)
         };
 

@@ -335,7 +335,7 @@ impl Configuration {
 
     /// Returns whether a resource needs a clone whose instances can move, and has a ban or a preference. The scheduler passes that
     /// on to the instances, where it can outweigh their stickiness.
-    pub(crate) fn drags_instances(&self, resource: Resource) -> bool {
+    pub(crate) fn attracts_instances(&self, resource: Resource) -> bool {
         let can_move = |clone| Resource::SHARDS.contains(&clone) || self.clone_max(clone).is_some();
         let is_steered = |host: &Host| self.bans(resource, *host) || self.prefers(resource, *host);
         self.dependencies.iter().any(|(dependent, needed)| *dependent == resource && can_move(*needed))

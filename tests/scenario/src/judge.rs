@@ -272,7 +272,7 @@ impl Judge {
     /// # Errors
     /// [`Rule::Order`], [`Rule::Once`] or [`Rule::Unfencing`].
     pub fn check_begin(&mut self, host: Host, resource: Resource, action: Action) -> Verdict {
-        if !(action == Action::Stop && self.causes.has_cleanup()) {
+        if !(matches!(action, Action::Stop | Action::Demote) && self.causes.has_cleanup()) {
             self.activity.check_order((resource, host), action, &self.configuration, |other| self.has_failed(other))?;
         }
         self.activity.set_running((resource, host), Some(action));
@@ -476,11 +476,13 @@ impl Judge {
     pub fn is_rebalancing(&self, snapshot: &Snapshot) -> bool {
         let subjects = |tasks: &[&str]| -> BTreeSet<&str> {
             let keys = snapshot.actions.iter().filter_map(|action| action.split(' ').next());
-            keys.filter_map(|key| tasks.iter().find_map(|task| key.strip_suffix(task))).collect()
+            keys.filter(|key| !key.contains("_notify_"))
+                .filter_map(|key| tasks.iter().find_map(|task| key.strip_suffix(task)))
+                .collect()
         };
         let leaving = subjects(&["_stop_0"]);
         let is_dragging =
-            |id: &&str| self.configuration.resource(id).is_some_and(|it| self.configuration.drags_instances(it));
+            |id: &&str| self.configuration.resource(id).is_some_and(|it| self.configuration.attracts_instances(it));
 
         (self.configuration.has_option("resource-stickiness", "0") || leaving.iter().any(is_dragging))
             && !leaving.is_empty()
@@ -581,7 +583,17 @@ impl Judge {
     fn check_truth(&self, Snapshot { online, roles, .. }: &Snapshot) -> Verdict {
         // nobody can ask an offline host what it still runs without its disks
         let is_visible = |((_, host), _): &(&Place, &Role)| online.contains(host) || !self.activity.is_cut_off(*host);
-        if !roles.iter().eq(self.activity.roles().iter().filter(is_visible)) {
+        // Nothing is fenced while nothing is managed, as when a node in maintenance has all resources and devices.
+        let stays_unclean = |host: &Host| {
+            self.maintained.contains(host) && !online.contains(host) && self.causes.is_last_in_service(*host)
+        };
+
+        if !roles.iter().filter(|((_, host), _)| !stays_unclean(host)).eq(self
+            .activity
+            .roles()
+            .iter()
+            .filter(is_visible))
+        {
             return Err((Rule::Truth, format!("the CIB has {roles:?}, not {:?}", self.activity.roles())));
         }
         Ok(())

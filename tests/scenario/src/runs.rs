@@ -18,8 +18,12 @@ pub(crate) struct Runs {
 }
 
 impl Runs {
-    /// Records a cause for the actions of a resource, and of those that are related to it.
+    /// Records a cause for the actions of a resource, and of those that are related to it. Any resource may run in a guest's machine.
     pub(crate) fn allow(&mut self, resource: Resource, configuration: &Configuration) {
+        if configuration.guests().any(|(_, machine)| machine == resource) {
+            return self.allow_all();
+        }
+
         for other in Resource::ALL.into_iter().filter(|other| configuration.are_related(*other, resource)) {
             *self.causes.entry(other).or_default() += 1;
         }
