@@ -46,6 +46,12 @@ pub fn build_example(package: &str, name: &str) -> Result<PathBuf> {
     Ok(layout::target()?.join("release/examples").join(name))
 }
 
+/// Builds the program of the crate with this name, optimised and with all checks on. Returns its path.
+pub fn build_checked(package: &str) -> Result<PathBuf> {
+    run::run(&mut cargo_build("checked", vec![format!("--package={package}")])?)?;
+    Ok(layout::target()?.join("checked").join(package))
+}
+
 /// Builds some crates for release. The caller has checked that the system has what is `needed`.
 fn build_for_release(packages: Vec<String>, needed: &[Requirement]) -> Result<()> {
     let mut cargo = cargo_build("release", packages)?;

@@ -6,7 +6,7 @@ use std::{
     process::{Command, Stdio},
 };
 use testkit::library;
-use xtask::Result;
+use xtask::{Result, build};
 
 /// Each simulation's name and command.
 pub const SIMULATIONS: [(&str, &str); 11] = [
@@ -27,7 +27,11 @@ pub const SIMULATIONS: [(&str, &str); 11] = [
 pub fn pass(command: &str) -> Result<Completion> {
     let failed = |error| format!("{command}: {error}");
     let mut words = command.split(' ');
-    let program = library::program(words.next().unwrap_or_default());
+    let program = match words.next().unwrap_or_default() {
+        // Only this one runs for so long that a build of its own pays.
+        name @ "pacemaker-sim" => build::build_checked(name)?,
+        name => library::program(name),
+    };
     let mut child = Command::new(program).args(words).stdout(Stdio::piped()).spawn().map_err(failed)?;
 
     let lines =
