@@ -16,7 +16,7 @@ use crate::{
     message::Message,
     operation::Operation,
     state::State,
-    stop::withdraw_stop_request,
+    stop::{self, withdraw_stop_request},
     timers::Timer,
     transition::Run,
 };
@@ -56,6 +56,13 @@ impl Absences {
         if context.depart(Departure::ReconnectComesFirst, node) {
             self.0.insert(node.to_owned(), Absence::Announced);
             context.send(Message::to_all(task::NOOP).with(IS_AWAITED, node));
+        }
+    }
+
+    /// Sets the `shutdown` attributes of the announced nodes again. A partition that has lost this controller has withdrawn them.
+    pub(crate) fn repeat_requests(&self, context: &mut Context) {
+        for (node, _) in self.0.iter().filter(|(_, absence)| matches!(absence, Absence::Announced)) {
+            context.set_node_attribute(node, stop::ATTRIBUTE, Some(&context.now.epoch.to_string()));
         }
     }
 
