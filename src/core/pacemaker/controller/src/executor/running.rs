@@ -93,9 +93,11 @@ impl Executor {
         self.pending.insert(number, pending);
     }
 
-    /// Returns whether an operation that changes a resource is under way on any node.
+    /// Returns whether an operation that changes a resource is under way on any node. A fence device does not count, because a second
+    /// copy does no harm.
     pub(crate) fn changes_resources(&self) -> bool {
-        self.pending.values().any(|pending| changes_resource(&pending.operation))
+        let mut operations = self.pending.values().map(|pending| &pending.operation);
+        operations.any(|operation| changes_resource(operation) && operation.agent.class != "stonith")
     }
 
     /// Records a timeout for each agent that is changing a resource on this node, because no controller will see its result.
