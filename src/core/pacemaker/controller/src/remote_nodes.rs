@@ -9,10 +9,17 @@ use std::{collections::BTreeMap, time::Duration};
 /// Attribute of a report that names the cluster node with the connection.
 pub(crate) const CONNECTION_HOST: &str = "connection_host";
 
+/// Maximum time between the failure of a host and the report of its loss.
+const DETECTION_MAX: Duration = Duration::from_secs(120);
+/// Time by which a remote node's uptime, which is in whole seconds, may be too short.
+const UPTIME_TOLERANCE: Duration = Duration::from_secs(2);
+
 /// The cluster node that has announced a remote node as up.
 #[derive(Clone, Debug)]
 struct ConnectionHost {
     name: NodeName,
+    /// The monotonic time at which this controller has heard of that.
+    since: Duration,
     /// The monotonic time at which its controller was first lost after that.
     lost_at: Option<Duration>,
 }
@@ -62,9 +69,11 @@ impl RemoteNodes {
     }
 
     /// Stores the cluster node that is connected to a remote node, or that there is none.
-    pub(crate) fn set_host(&mut self, node: &str, host: Option<&str>) {
+    pub(crate) fn set_host(&mut self, node: &str, host: Option<&str>, now: Duration) {
         match host {
-            Some(name) => self.hosts.insert(node.to_owned(), ConnectionHost { name: name.into(), lost_at: None }),
+            Some(name) => {
+                self.hosts.insert(node.to_owned(), ConnectionHost { name: name.into(), since: now, lost_at: None })
+            }
             None => self.hosts.remove(node),
         };
     }
@@ -90,11 +99,11 @@ impl RemoteNodes {
     }
 
     /// Reads such a list in the DC's answer to a join. Known hosts stay, because a report may have overtaken the answer.
-    pub(crate) fn learn_hosts(&mut self, answer: &Document) {
+    pub(crate) fn learn_hosts(&mut self, answer: &Document, now: Duration) {
         let Some(list) = answer.child(answer.root(), Some("nodes")) else { return };
         for entry in answer.elements(list) {
             if let Some(node) = answer.id(entry).filter(|node| !self.hosts.contains_key(*node)) {
-                self.set_host(node, answer.attribute(entry, CONNECTION_HOST));
+                self.set_host(node, answer.attribute(entry, CONNECTION_HOST), now);
             }
         }
     }
@@ -106,9 +115,13 @@ impl RemoteNodes {
         }
     }
 
-    /// Returns whether a remote node with this `uptime` has run since the host of its last connection was lost.
+    /// Returns whether a remote node with this `uptime` has run since the host of its last connection failed. That was some time
+    /// before its loss was reported, and the node may have rebooted in between.
     pub(crate) fn has_outlived_host(&self, node: &str, uptime: Duration, now: Duration) -> bool {
-        self.hosts.get(node).and_then(|host| host.lost_at).is_some_and(|lost_at| uptime >= now.saturating_sub(lost_at))
+        let Some(&ConnectionHost { since, lost_at: Some(lost_at), .. }) = self.hosts.get(node) else { return false };
+
+        let earliest_failure = (since + UPTIME_TOLERANCE).clamp(lost_at.saturating_sub(DETECTION_MAX), lost_at);
+        uptime >= now.saturating_sub(earliest_failure)
     }
 
     /// Records that the controller on `watcher` waits for a node, at most until a monotonic time.

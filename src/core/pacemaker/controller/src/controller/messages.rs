@@ -145,7 +145,7 @@ impl Controller {
             task::JOIN => self
                 .step(|parts, context| parts.dc_join.handle_join_request(JoinRequest::read(header, message), context)),
             task::WELCOME => self.step(|parts, context| {
-                context.remote_nodes.learn_hosts(message);
+                context.remote_nodes.learn_hosts(message, context.now.monotonic);
                 parts.member_join.handle_answer(Answer::read(header, message), &mut parts.leadership, context);
             }),
             task::CONFIRM => self.step(|parts, context| {

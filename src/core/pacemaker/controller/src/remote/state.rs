@@ -138,7 +138,7 @@ fn forget_attributes(node: &str, context: &mut Context) {
 /// Stores whether a remote node is up, and notifies the other controllers that need to know.
 pub(crate) fn report_remote(state: &RemoteState, run: &Run, leadership: &Leadership, context: &mut Context) {
     set_remote_state(&state.node, state.is_up, run, context);
-    context.remote_nodes.set_host(&state.node, state.host.as_deref());
+    context.remote_nodes.set_host(&state.node, state.host.as_deref(), context.now.monotonic);
     if let Some(message) = state.message(leadership, context) {
         context.send(message);
     }
@@ -151,7 +151,7 @@ pub(crate) fn handle_remote_state(sender: &str, state: Option<RemoteState>, run:
         // this controller has applied its own report, and may know better by now
         Some(_) if context.is_local_node(sender) => {}
         Some(RemoteState { node, is_up, host }) => {
-            context.remote_nodes.set_host(&node, host.as_deref());
+            context.remote_nodes.set_host(&node, host.as_deref(), context.now.monotonic);
             if context.leads {
                 set_remote_state(&node, is_up, run, context);
             }

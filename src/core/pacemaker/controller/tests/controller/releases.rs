@@ -113,6 +113,25 @@ fn the_start_state_of_a_remote_node_replaces_its_standby() {
 }
 
 #[test]
+fn a_remote_node_that_has_rebooted_before_its_host_was_missed_loses_its_attributes() {
+    for (uptime, is_kept) in [(15, false), (40, true)] {
+        let mut cluster = with_releases(&["2.1.6"; 3]);
+        connect(&mut cluster, 3, Greeting::default());
+        let attribute = attribute_of(9, "color", "red");
+        cluster.configure("status", &format!("<node_state id='far'>{attribute}</node_state>"));
+        cluster.pass_seconds(30);
+
+        cluster.isolated.insert(3);
+        cluster.report_controllers(&[1, 2]);
+        cluster.report_members(&[1, 2]);
+        cluster.pass_seconds(10);
+        connect(&mut cluster, 2, Greeting { uptime: Some(Duration::from_secs(uptime)), start_state: None });
+
+        assert_eq!(cluster.read("//nvpair[@name='color']", "value").is_some(), is_kept, "{uptime} s");
+    }
+}
+
+#[test]
 fn a_remote_node_keeps_its_attributes_if_it_has_outlived_the_host_of_its_connection() {
     for (release, uptime, joins_late, is_kept) in
         [("2.1.6", 60, false, true), ("2.1.6", 60, true, true), ("2.1.6", 5, false, false), ("2.1.5", 60, false, false)]
