@@ -57,6 +57,11 @@ impl Activity {
         self.running.first_key_value().map(|(place, action)| (*place, *action))
     }
 
+    /// Returns whether an action of a resource is running on a host.
+    pub(crate) fn is_running(&self, place: Place) -> bool {
+        self.running.contains_key(&place)
+    }
+
     /// Records the beginning of an action, or with `None` its end.
     pub(crate) fn set_running(&mut self, place: Place, action: Option<Action>) {
         let target = match action {

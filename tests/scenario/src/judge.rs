@@ -226,7 +226,8 @@ impl Judge {
         }
         for resource in Resource::ALL {
             let has_acted = self.runs.as_ref().is_some_and(|runs| runs.has_any((resource, host)));
-            if has_acted || self.may_move((resource, host)) {
+            // the result of a running action is lost, so that the action is repeated
+            if has_acted || self.activity.is_running((resource, host)) || self.may_move((resource, host)) {
                 self.allow_runs(resource);
             }
         }
