@@ -39,8 +39,8 @@ const DATES: [(&str, &str); 4] = [
 ];
 /// Cases that upstream does not run, because their expected results are out of date.
 const OUTDATED: [&str; 2] = ["bundle-interleave-down", "bundle-order-partial"];
-/// The cases that a safeguard changes. They are equal with [`Release::exact`].
-const FIXED: &[&str] = &["migrate-fail-7", "migrate-partial-2"];
+/// The cases that a safeguard or a fix changes. They are equal with [`Release::exact`].
+const FIXED: &[&str] = &["migrate-fail-7", "migrate-partial-2", "on_fail_demote1"];
 /// The time of the simulations. It is later than all results in the cases.
 const NOW: i64 = 1_790_000_000;
 const PARTS: [&str; 5] = ["scores", "dot", "graph", "summary", "explanations"];

@@ -246,6 +246,8 @@ changes! {
     DependentsAvoidBlockedInstances;
     /// An instance of an anonymous clone does not leave its node to another one.
     InstancesKeepTheirNodes;
+    /// An instance that is demoted and promoted again gets its monitor back in the same transition.
+    PromotionsRestartMonitors;
     /// The scheduler has the safeguards that apply to a plain CIB, and lists the option that turns safeguards off.
     SchedulerHasSafeguards;
 
@@ -394,6 +396,7 @@ impl Change {
                 | Change::UncountedFailuresExpire
                 | Change::DependentsAvoidBlockedInstances
                 | Change::InstancesKeepTheirNodes
+                | Change::PromotionsRestartMonitors
                 | Change::SchedulerHasSafeguards
         )
     }

@@ -5,7 +5,7 @@ use crate::{ActionFlags, ActionId, Draft, Key, OrderFlags};
 use core_agents::ocf;
 use core_cib_model::values::format_millis;
 use core_status::{NodeIndex, Operation, Role, RscFlags, RscId, Status, Task};
-use core_types::Level;
+use core_types::{Change, Level};
 use std::collections::HashMap;
 
 /// A recurring operation of a primitive.
@@ -135,7 +135,11 @@ impl Recurring {
         }
         if next_role == Role::Promoted || role == Role::Promoted {
             let task = if next_role == Role::Promoted { Task::Promote } else { Task::Demote };
-            draft.order((rsc, task), monitor, OrderFlags::OPTIONAL | OrderFlags::NEEDS_FIRST);
+            let mut kinds = OrderFlags::OPTIONAL | OrderFlags::NEEDS_FIRST;
+            // The demotion before a new promotion ends the monitor, although its history stays.
+            let is_promoted_again = role == next_role && draft.status.has(Change::PromotionsRestartMonitors);
+            kinds.set(OrderFlags::IMPLIES_THEN, is_promoted_again);
+            draft.order((rsc, task), monitor, kinds);
         }
     }
 
