@@ -103,6 +103,18 @@ fn a_probe_that_a_stop_waits_for_uses_the_old_connection() {
 }
 
 #[test]
+fn a_probe_that_a_stop_waits_for_does_not_use_a_failed_connection() {
+    let cib = CIB
+        .replace("MIGRATES", "false")
+        .replace("</constraints>", "<rsc_order id='late' first='far' then='app'/></constraints>")
+        .replace("ON_N1", &history(&[("far", "start", 1, 0), ("app", "start", 0, 0), ("base", "start", 0, 0)]))
+        .replace("ON_FAR", "");
+
+    let order = run(&cib, Release::OLDEST).expect("the transition ends");
+    assert_in_order(&order, &["app_stop_0 n1", "far_stop_0 n1", "far_start_0 n2", "base:1_monitor_0 far n2"]);
+}
+
+#[test]
 fn a_resource_that_moves_to_the_remote_node_stops_early_if_a_stop_there_waits_for_it() {
     let (on_n1, on_far) = ([("app", "start", 0, 0), ("base", "start", 0, 0)], [("app", "monitor", 7, 7)]);
     for (migrates, end) in [(true, "far_migrate_to_0 n1"), (false, "far_stop_0 n1")] {

@@ -7,7 +7,7 @@
 
 use super::waits::{inputs, planned};
 use crate::{ActionFlags, ActionId, Draft, LinkId, OrderFlags};
-use core_status::{RscId, Task};
+use core_status::{RscFlags, RscId, Task};
 use std::collections::BTreeSet;
 
 /// Lets probes and stops run before a connection's stop if that waits for them.
@@ -27,8 +27,10 @@ fn untangle(draft: &mut Draft, connection: RscId) {
     let (awaited, links) =
         links_from_start(draft, connection, [&ends[..], &planned(draft, connection, Task::Start)].concat());
 
-    // After a migration has left its source, that node's stop ends no usable connection.
-    let has_old_connection = !ends.is_empty() && !draft.status[connection].running_on.is_empty();
+    // The stop ends no usable connection if that has failed, or if a migration has left its source. A probe would fail there, and get
+    // the node fenced.
+    let resource = &draft.status[connection];
+    let has_old_connection = !ends.is_empty() && !resource.running_on.is_empty() && !resource.is(RscFlags::FAILED);
     for link in links {
         let action = draft.links[link].then;
         let is_there = draft[action].node.is_some_and(|node| draft.status[node].connection == Some(connection));
