@@ -63,7 +63,7 @@ fn age_of(status: &mut Status, rsc: RscId, node: NodeIndex, entry: &HistoryEntry
     let is_current = is_young || alive.count != 0 || ignores_timeout(status, rsc, entry);
     if is_current {
         Age::Current
-    } else if awaits_recovery(status, rsc, node, entry)
+    } else if (awaits_recovery(status, rsc, node, entry) || guest_awaits_recovery(status, rsc, node, entry))
         && status.depart(Departure::FailuresAwaitRecovery, rsc, Some(node))
     {
         status.recheck.overdue.push(rsc);
@@ -106,9 +106,7 @@ fn awaits_recovery(status: &Status, rsc: RscId, node: NodeIndex, entry: &History
         return false;
     }
 
-    let cib = &status.input.cib;
-    let siblings = cib.parent(entry.element).into_iter().flat_map(|history| cib.elements(history));
-    let others: Vec<HistoryEntry> = siblings.filter_map(|other| HistoryEntry::read(&status.input, other)).collect();
+    let others = siblings(status, entry);
 
     // After a failed migration, the source still counts as active, and the controller's evidence has the target probed. Tools get
     // no evidence, but must show the same plan. The migration has ended the monitors, so their entries would hide a dead source.
@@ -121,7 +119,11 @@ fn awaits_recovery(status: &Status, rsc: RscId, node: NodeIndex, entry: &History
     let is_disconnected = entry.is_probe() && entry.status == ExecStatus::NotConnected as i32;
     let is_open = if entry.task == Task::Monitor && !is_disconnected {
         let is_unseen = entry.interval > 0 && entry.is_last_failure() && status.recorded_failures(node, rsc).count == 0;
-        is_unseen && others.iter().all(|other| (other.call, other.changed) <= (entry.call, entry.changed))
+        // The plan that repeats a container's monitor also connects to the dead guest. Meanwhile, the failure would expire again.
+        let has_guest = entry.interval > 0 && status.guest_connection(rsc).is_some();
+
+        (is_unseen || has_guest)
+            && others.iter().all(|other| (other.call, other.changed) <= (entry.call, entry.changed))
     } else {
         others.iter().all(|other| other.interval > 0 || other.call <= entry.call)
     };
@@ -129,6 +131,20 @@ fn awaits_recovery(status: &Status, rsc: RscId, node: NodeIndex, entry: &History
     let on_fail =
         || status.operations(rsc).on(Some(node)).settings(entry.task.name(), entry.interval, &entry.task).on_fail;
     is_open && !matches!(on_fail(), OnFail::Ignore | OnFail::Block)
+}
+
+/// Returns whether a result belongs to a guest's container whose last failure awaits its recovery. If it expired, the reset of the
+/// fail count would erase that failure while the guest's connection stops.
+fn guest_awaits_recovery(status: &Status, rsc: RscId, node: NodeIndex, entry: &HistoryEntry) -> bool {
+    let is_open = |other: &HistoryEntry| other.is_last_failure() && awaits_recovery(status, rsc, node, other);
+    status.guest_connection(rsc).is_some() && siblings(status, entry).iter().any(is_open)
+}
+
+/// Returns all results of the same resource on the same node, including this one.
+fn siblings(status: &Status, entry: &HistoryEntry) -> Vec<HistoryEntry> {
+    let cib = &status.input.cib;
+    let elements = cib.parent(entry.element).into_iter().flat_map(|history| cib.elements(history));
+    elements.filter_map(|other| HistoryEntry::read(&status.input, other)).collect()
 }
 
 /// Returns whether the resource's parameters changed since a start or monitor failed. If they depend on a container's node, queues a [`DeferredCheck`] and
