@@ -245,6 +245,8 @@ impl Remotes {
             return end_on_connection(number, FAILED, reason, executor, context);
         }
         let connection = self.connections.entry(node).or_default();
+        // A node that was only fenced from its disks still answers, and a cleanup puts it back into service on this connection.
+        connection.is_fenced = false;
         if interval == 0 || connection.reported.insert(number) {
             end_on_connection(number, (ocf::OK, ExecStatus::Done), "", executor, context);
         }

@@ -47,7 +47,7 @@ pub(super) struct Connection {
     pub(super) takeover: Takeover,
     /// Whether a resource of the cluster runs the node. Its watchdog is not the node's own.
     pub(super) is_guest: bool,
-    /// Whether the node was fenced. Nothing runs there, although the connection may seem to be open.
+    /// Whether the node was fenced, and has not answered since. Nothing runs there, although the connection may seem to be open.
     pub(super) is_fenced: bool,
     /// Whether the node has asked to shut down since this controller connected.
     pub(super) is_leaving: bool,
