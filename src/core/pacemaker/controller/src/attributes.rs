@@ -3,17 +3,14 @@
 //! The attribute daemons write to the CIB on their own. A plan from a CIB that lacks their changes would stop resources whose
 //! rules need an attribute, ignore a failure count, or unfence a node again.
 
-use crate::{context::Context, interface::Action, state::State, timers::Timer};
+use crate::{context::Context, timers::Timer};
 use core_cib_model::status::NodeState;
-use core_messages::attributes::{self, FEATURE_SET_ATTRIBUTE, Task};
 use core_types::Level;
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
 /// Maximum time for which the DC waits until an attribute is in the CIB.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
-/// Time after which it has all attributes written again if those of a joined node are missing.
-const REFRESH_DELAY: Duration = Duration::from_secs(1);
 
 /// A value that should appear in the CIB.
 #[derive(Clone, Debug)]
@@ -58,31 +55,14 @@ impl Awaited {
         let now = context.now.monotonic;
         let until = self.keep_missing(cib, now);
         match until {
-            None => {
-                context.stop_timer(Timer::Attributes);
-                context.stop_timer(Timer::AttributeRefresh);
-            }
+            None => context.stop_timer(Timer::Attributes),
             Some(_) if context.timers.is_running(Timer::Attributes) => {}
             Some(until) => {
                 let names: Vec<&str> = self.0.values().flat_map(BTreeMap::keys).map(String::as_str).collect();
                 context.log(Level::Info, "do_pe_invoke", format!("Waiting for node attributes: {}", names.join(", ")));
                 context.start_timer(Timer::Attributes, until - now);
-                if names.contains(&FEATURE_SET_ATTRIBUTE) {
-                    context.start_timer(Timer::AttributeRefresh, REFRESH_DELAY);
-                }
             }
         }
         until.is_some()
-    }
-}
-
-/// Has the local attribute daemon write all values, if the DC still waits for some.
-///
-/// A write that overtakes a join's copy of the CIB is lost on the nodes that take this copy. The writer does not notice that if
-/// its own CIB manager has refused the copy.
-pub(crate) fn refresh_attributes(context: &mut Context) {
-    if context.leads && context.state == State::Planning {
-        context.log(Level::Info, "do_pe_invoke", "Requesting a refresh because node attributes are missing");
-        context.add_action(Action::SetAttributes(attributes::command(Task::Refresh, None)));
     }
 }

@@ -27,8 +27,6 @@ pub(crate) enum Timer {
     Cib,
     /// Attributes that the scheduler needs have not arrived in the CIB.
     Attributes,
-    /// They are so late that their write may have been lost.
-    AttributeRefresh,
     /// A new transition may start (`transition-delay`).
     Delay,
     /// A history has had time to follow a changed attribute, such as a promotion score or a cleared fail count.

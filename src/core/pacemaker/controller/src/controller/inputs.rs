@@ -2,7 +2,6 @@
 
 use super::machine::Controller;
 use crate::{
-    attributes::refresh_attributes,
     cib::{Call, query},
     decision::Decision,
     diff::findings,
@@ -399,7 +398,6 @@ impl Controller {
                     self.finish_call(number, Err(CibError::TimedOut.rc()));
                 }
             }
-            Timer::AttributeRefresh => self.step(|_, context| refresh_attributes(context)),
             Timer::Attributes => self.step(|parts, context| parts.plan.stop_awaiting_attributes(context)),
             Timer::Delay | Timer::History => self.request_plan("I_PE_CALC"),
             Timer::Quorum => self.step(|parts, context| parts.run.abort_transition("Quorum gained", context)),

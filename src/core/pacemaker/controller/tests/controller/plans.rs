@@ -93,22 +93,6 @@ fn the_plan_waits_for_the_attributes_of_a_node_that_joins_but_not_for_ever() {
 }
 
 #[test]
-fn attributes_that_a_joined_node_lacks_for_a_second_are_written_again() {
-    for (are_lost, refreshes) in [(true, 1), (false, 0)] {
-        let mut cluster = Cluster::of(&ALL);
-        cluster.unwritten = Some(Vec::new());
-        cluster.replace_without("//transient_attributes[@id='2']");
-        cluster.change_configuration();
-        if !are_lost {
-            cluster.write_attributes();
-        }
-
-        cluster.pass_seconds(3);
-        assert_eq!(cluster.refreshes, refreshes);
-    }
-}
-
-#[test]
 fn the_plan_after_a_failure_knows_its_count() {
     let mut cluster = Cluster::with_agents();
     cluster.unwritten = Some(Vec::new());

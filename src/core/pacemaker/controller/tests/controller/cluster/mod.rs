@@ -52,8 +52,6 @@ pub(crate) struct Cluster {
     pub(crate) attributes: BTreeMap<String, Option<String>>,
     /// The nodes whose values the attribute daemons were told to forget.
     pub(crate) purged: Vec<String>,
-    /// How often they were told to write all values.
-    pub(crate) refreshes: usize,
     /// Changes of attributes that wait for [`Cluster::write_attributes`]; `None` if they are written at once.
     pub(crate) unwritten: Option<Vec<Command>>,
     /// What all controllers start with.
@@ -158,7 +156,6 @@ impl Cluster {
             plan_request: None,
             attributes: BTreeMap::new(),
             purged: Vec::new(),
-            refreshes: 0,
             unwritten: None,
             settings: Settings {
                 nodes: hosts(&ALL),
@@ -300,7 +297,6 @@ impl Cluster {
     /// Remembers the changes in a message to the attribute daemon, and has the new values written to the CIB.
     fn set_attributes(&mut self, message: &Document) {
         for change in changes_in(message) {
-            self.refreshes += usize::from(change.task == Some(Task::Refresh));
             if change.task == Some(Task::RemovePeer) {
                 self.purged.extend(change.host.clone());
             }
