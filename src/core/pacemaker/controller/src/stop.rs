@@ -121,7 +121,7 @@ impl Stop {
         // Two things can undo what the DC sets: the removal from this controller's start, if it still waits for a hung attribute
         // daemon, and an attribute daemon that starts later, because its own node's values win.
         if context.settings.is_restarted || context.now.monotonic < self.started + STARTUP_TIME {
-            context.set_node_attribute(&context.own.name, ATTRIBUTE, Some(&context.now.epoch.to_string()));
+            record_stop_request(&context.own.name, context.now.epoch, context);
         }
     }
 
@@ -221,8 +221,13 @@ pub(crate) fn handle_stop_request(from: &str, message: &Document, context: &mut 
     if context.leads {
         let text = format!("Creating shutdown request for {from} (state={})", context.state.name());
         context.log(Level::Info, "handle_shutdown_request", text);
-        context.set_node_attribute(from, ATTRIBUTE, Some(&context.now.epoch.to_string()));
+        record_stop_request(from, context.now.epoch, context);
     }
+}
+
+/// Sets a node's `shutdown` attribute to the time of its request, from which `shutdown-lock-limit` counts.
+pub(crate) fn record_stop_request(host: &str, since: i64, context: &mut Context) {
+    context.set_node_attribute(host, ATTRIBUTE, Some(&since.to_string()));
 }
 
 /// Removes a node's `shutdown` attribute, so that its next controller is not stopped.

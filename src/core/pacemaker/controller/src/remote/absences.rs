@@ -16,7 +16,7 @@ use crate::{
     message::Message,
     operation::Operation,
     state::State,
-    stop::{self, withdraw_stop_request},
+    stop::{record_stop_request, withdraw_stop_request},
     timers::Timer,
     transition::Run,
 };
@@ -44,8 +44,8 @@ pub(crate) struct Absences(BTreeMap<String, Absence>);
 
 #[derive(Clone, Debug)]
 enum Absence {
-    /// The node's connection has yet to stop.
-    Announced,
+    /// The node has asked at this time since the epoch. Its connection has yet to stop.
+    Announced { since: i64 },
     /// The node's port is tried until this time. `container` is the resource that runs a guest.
     Awaited { address: String, port: u16, container: Option<String>, until: Duration, is_trying: bool },
 }
@@ -54,15 +54,17 @@ impl Absences {
     /// Records that a node has asked to shut down. The DC hears of it now, because the result of the stop could overtake a notice.
     pub(super) fn announce(&mut self, node: &str, context: &mut Context) {
         if context.depart(Departure::ReconnectComesFirst, node) {
-            self.0.insert(node.to_owned(), Absence::Announced);
+            self.0.insert(node.to_owned(), Absence::Announced { since: context.now.epoch });
             context.send(Message::to_all(task::NOOP).with(IS_AWAITED, node));
         }
     }
 
     /// Sets the `shutdown` attributes of the announced nodes again. A partition that has lost this controller has withdrawn them.
     pub(crate) fn repeat_requests(&self, context: &mut Context) {
-        for (node, _) in self.0.iter().filter(|(_, absence)| matches!(absence, Absence::Announced)) {
-            context.set_node_attribute(node, stop::ATTRIBUTE, Some(&context.now.epoch.to_string()));
+        for (node, absence) in &self.0 {
+            if let Absence::Announced { since } = absence {
+                record_stop_request(node, *since, context);
+            }
         }
     }
 
@@ -75,7 +77,7 @@ impl Absences {
 
     /// Begins to try the port of a node whose connection stops, if the node has asked for that.
     pub(super) fn handle_stop(&mut self, stop: &Operation, (address, port): (String, u16), context: &mut Context) {
-        let Some(absence @ Absence::Announced) = self.0.get_mut(&stop.resource) else { return };
+        let Some(absence @ Absence::Announced { .. }) = self.0.get_mut(&stop.resource) else { return };
         let container = stop.meta("container").map(str::to_owned);
         *absence = Absence::Awaited { address, port, container, until: end_of_wait(context), is_trying: false };
 
@@ -142,7 +144,7 @@ impl Absence {
     fn container(&self) -> Option<&str> {
         match self {
             Absence::Awaited { container, .. } => container.as_deref(),
-            Absence::Announced => None,
+            Absence::Announced { .. } => None,
         }
     }
 

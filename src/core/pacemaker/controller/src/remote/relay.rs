@@ -171,7 +171,7 @@ fn handle_remote_shutdown(node: &str, remotes: &mut Remotes, context: &mut Conte
         return send_proxy_message(node, &ProxyMessage::ShutdownRefused, context);
     }
     remotes.absences.announce(node, context);
-    context.set_node_attribute(node, stop::ATTRIBUTE, Some(&context.now.epoch.to_string()));
+    stop::record_stop_request(node, context.now.epoch, context);
     send_proxy_message(node, &ProxyMessage::ShutdownAccepted, context);
 }
 
