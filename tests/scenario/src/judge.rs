@@ -482,10 +482,10 @@ impl Judge {
                 .collect()
         };
         let leaving = subjects(&["_stop_0"]);
-        let is_dragging =
+        let attracts_instances =
             |id: &&str| self.configuration.resource(id).is_some_and(|it| self.configuration.attracts_instances(it));
 
-        (self.configuration.has_option("resource-stickiness", "0") || leaving.iter().any(is_dragging))
+        (self.configuration.has_option("resource-stickiness", "0") || leaving.iter().any(attracts_instances))
             && !leaving.is_empty()
             && leaving == subjects(&["_start_0", "_migrate_to_0"])
     }
@@ -589,12 +589,9 @@ impl Judge {
             self.maintained.contains(host) && !online.contains(host) && self.causes.is_last_in_service(*host)
         };
 
-        if !roles.iter().filter(|((_, host), _)| !stays_unclean(host)).eq(self
-            .activity
-            .roles()
-            .iter()
-            .filter(is_visible))
-        {
+        let recorded = roles.iter().filter(|((_, host), _)| !stays_unclean(host));
+        let actual = self.activity.roles().iter().filter(is_visible);
+        if !recorded.eq(actual) {
             return Err((Rule::Truth, format!("the CIB has {roles:?}, not {:?}", self.activity.roles())));
         }
         Ok(())

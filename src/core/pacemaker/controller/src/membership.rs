@@ -9,7 +9,7 @@ use crate::{
     interface::{Action, Alert},
     leadership::Leadership,
     node_entries::{delete_attributes, write_known_states, write_nodes, write_states},
-    peers::{Expected, Health, Progress},
+    peers::{Expected, Health},
     state::State,
     stop::withdraw_stop_request,
     timers::Timer,
@@ -86,7 +86,7 @@ pub(crate) fn time_out_controller(id: u32, context: &mut Context) {
 pub(crate) fn consider_new_nodes(context: &mut Context) {
     if context.leads && !context.is_voting {
         // A joining node applies writes to its own old configuration, which could overtake the DC's. The join writes the list.
-        if context.peers.active_count() > context.peers.count(Progress::Confirmed) {
+        if context.peers.awaits_join() {
             write_known_states(context);
         } else {
             write_nodes(context);

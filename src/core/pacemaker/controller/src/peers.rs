@@ -439,6 +439,11 @@ impl Peers {
         self.iter().filter(|peer| peer.is_active()).count()
     }
 
+    /// Returns whether some of those nodes have yet to finish their join. Only the DC knows that.
+    pub(crate) fn awaits_join(&self) -> bool {
+        self.count(Progress::Confirmed) < self.active_count()
+    }
+
     /// Returns whether the node with this name is a member whose controller is in the group.
     pub(crate) fn is_active(&self, name: &str) -> bool {
         self.find(name).is_some_and(|peer| peer.is_active())

@@ -120,7 +120,10 @@ impl RemoteNodes {
     pub(crate) fn has_outlived_host(&self, node: &str, uptime: Duration, now: Duration) -> bool {
         let Some(&ConnectionHost { since, lost_at: Some(lost_at), .. }) = self.hosts.get(node) else { return false };
 
-        let earliest_failure = (since + UPTIME_TOLERANCE).clamp(lost_at.saturating_sub(DETECTION_MAX), lost_at);
+        // The host still ran when it announced the node, and its loss was reported within a limited time.
+        let announced = lost_at.min(since + UPTIME_TOLERANCE);
+        let earliest_failure = announced.max(lost_at.saturating_sub(DETECTION_MAX));
+
         uptime >= now.saturating_sub(earliest_failure)
     }
 

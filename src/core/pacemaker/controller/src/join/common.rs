@@ -4,7 +4,7 @@ use crate::{
     cib::{AS_DC, Fields, append_history, append_state, modify},
     context::Context,
     executor::Executor,
-    peers::{Entry, Progress},
+    peers::Entry,
     remote::Remotes,
     report::Report,
 };
@@ -40,10 +40,9 @@ pub(super) fn own_states(executor: &Executor, remotes: &Remotes, context: &Conte
 
 /// Writes the DC's histories to the CIBs of nodes that have yet to join, before it leaves without stopping its resources.
 ///
-/// One of those nodes will be the next DC. Without startup probes, nothing else tells it what still runs here.
+/// One of those nodes may be the next DC. Without startup probes, nothing else tells it what still runs here.
 pub(crate) fn hand_over_histories(executor: &Executor, remotes: &Remotes, context: &mut Context) {
-    let is_join_under_way = context.leads && context.peers.count(Progress::Confirmed) < context.peers.active_count();
-    let is_needed = is_join_under_way && !context.options.has_probes;
+    let is_needed = context.leads && context.peers.awaits_join() && !context.options.has_probes;
 
     if is_needed && context.depart(Departure::EvidenceOutlivesHistory, &context.own.name) {
         let (status, _) = own_states(executor, remotes, context);

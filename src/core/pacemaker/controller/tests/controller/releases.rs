@@ -112,22 +112,27 @@ fn the_start_state_of_a_remote_node_replaces_its_standby() {
     }
 }
 
+/// Gives the remote node an attribute and lets its host fail. Returns whether it still has that when node 2 connects 10 s later.
+fn keeps_attribute(mut cluster: Cluster, uptime: u64) -> bool {
+    let attribute = attribute_of(9, "color", "red");
+    cluster.configure("status", &format!("<node_state id='far'>{attribute}</node_state>"));
+
+    cluster.isolated.insert(3);
+    cluster.report_controllers(&[1, 2]);
+    cluster.report_members(&[1, 2]);
+    cluster.pass_seconds(10);
+
+    connect(&mut cluster, 2, Greeting { uptime: Some(Duration::from_secs(uptime)), start_state: None });
+    cluster.read("//nvpair[@name='color']", "value").is_some()
+}
+
 #[test]
 fn a_remote_node_that_has_rebooted_before_its_host_was_missed_loses_its_attributes() {
     for (uptime, is_kept) in [(15, false), (40, true)] {
         let mut cluster = with_releases(&["2.1.6"; 3]);
         connect(&mut cluster, 3, Greeting::default());
-        let attribute = attribute_of(9, "color", "red");
-        cluster.configure("status", &format!("<node_state id='far'>{attribute}</node_state>"));
         cluster.pass_seconds(30);
-
-        cluster.isolated.insert(3);
-        cluster.report_controllers(&[1, 2]);
-        cluster.report_members(&[1, 2]);
-        cluster.pass_seconds(10);
-        connect(&mut cluster, 2, Greeting { uptime: Some(Duration::from_secs(uptime)), start_state: None });
-
-        assert_eq!(cluster.read("//nvpair[@name='color']", "value").is_some(), is_kept, "{uptime} s");
+        assert_eq!(keeps_attribute(cluster, uptime), is_kept, "{uptime} s");
     }
 }
 
@@ -142,14 +147,7 @@ fn a_remote_node_keeps_its_attributes_if_it_has_outlived_the_host_of_its_connect
             cluster.restart(2);
             cluster.pass_seconds(21);
         }
-        let attribute = attribute_of(9, "color", "red");
-        cluster.configure("status", &format!("<node_state id='far'>{attribute}</node_state>"));
-        cluster.isolated.insert(3);
-        cluster.report_controllers(&[1, 2]);
-        cluster.report_members(&[1, 2]);
-        cluster.pass_seconds(10);
-        connect(&mut cluster, 2, Greeting { uptime: Some(Duration::from_secs(uptime)), start_state: None });
-        assert_eq!(cluster.read("//nvpair[@name='color']", "value").is_some(), is_kept, "{release}, {uptime} s");
+        assert_eq!(keeps_attribute(cluster, uptime), is_kept, "{release}, {uptime} s");
     }
 }
 

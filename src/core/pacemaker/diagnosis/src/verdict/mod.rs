@@ -374,7 +374,7 @@ fn of_stopped(plan: &Plan, rsc: RscId) -> Symptom {
         return Symptom { finding, cause: node.clone(), is_secondary: false };
     }
     let has = |is_meant: fn(&Ground) -> bool| first.motives.iter().any(|motive| is_meant(&motive.ground));
-    // A disabled guest is no excuse for a resource that could run on other nodes, if those were in service.
+    // If other nodes are out of service, a disabled guest is not the only cause.
     let grounds = || story.end().motives.iter().map(|motive| &motive.ground);
     let lacks_nodes = grounds().any(|ground| matches!(ground, Ground::Tie { bond: Bond::Inside, .. }))
         && grounds().any(|ground| matches!(ground, Ground::Node(_)));

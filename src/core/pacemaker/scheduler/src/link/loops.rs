@@ -18,7 +18,7 @@ pub(super) fn break_loops(draft: &mut Draft) -> bool {
             _ => {}
         }
     }
-    drop_wishes_against_guests(draft);
+    drop_optional_orders_against_guests(draft);
     untangle_connections(draft);
     end_stuck_migrations(draft) | end_migrations_without_departure(draft)
 }
@@ -72,7 +72,7 @@ fn probe_before_unfencing(draft: &mut Draft, unfencing: ActionId) {
 }
 
 /// A guest's resources start after its container and stop before it. An optional order that asks for the opposite gives way.
-fn drop_wishes_against_guests(draft: &mut Draft) {
+fn drop_optional_orders_against_guests(draft: &mut Draft) {
     let containers: Vec<RscId> =
         draft.status.nodes.ids().filter_map(|node| draft.status.guest_container(node)).collect();
 
@@ -83,8 +83,8 @@ fn drop_wishes_against_guests(draft: &mut Draft) {
 
         for id in before_start.chain(after_stop).copied().collect::<Vec<_>>() {
             let link = draft.links[id];
-            let is_wish = link.source.is_some() && link.kinds == OrderFlags::OPTIONAL;
-            if is_wish && awaited_by(draft, vec![link.first]).contains(&link.then) {
+            let is_optional = link.source.is_some() && link.kinds == OrderFlags::OPTIONAL;
+            if is_optional && awaited_by(draft, vec![link.first]).contains(&link.then) {
                 draft.links[id].disable();
             }
         }

@@ -95,8 +95,10 @@ impl Simulator<'_> {
         match action.kind {
             ActionKind::Pseudo => {
                 let node = graph.attribute(element, names::ON_NODE).map(str::to_owned);
-                let is_fencing = Task::of(&text("operation")) == Task::Fence;
-                if let Some(guest) = node.as_deref().filter(|_| is_fencing && self.erases_guests) {
+                if self.erases_guests
+                    && Task::of(&text("operation")) == Task::Fence
+                    && let Some(guest) = &node
+                {
                     self.section.erase_node_status(guest);
                 }
                 self.steps.push(Step::Pseudo { key: text(names::OPERATION_KEY), node });
