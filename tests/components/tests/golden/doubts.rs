@@ -88,6 +88,7 @@ fn evidence(status: &Status) -> Vec<Doubt> {
                 role: resource.role,
                 awaits: None,
                 was_fenced: false,
+                is_cleaned_up: false,
             });
         }
     }

@@ -59,6 +59,17 @@ impl Found {
         }
     }
 
+    /// Returns the id of the node and the resource if a fail count was deleted.
+    pub(crate) fn cleared_failure<'a>(&'a self, notification: &'a Document) -> Option<(&'a str, &'a str)> {
+        let Finding::FailureCleared(node) = &self.finding else { return None };
+        let change = Change::of(notification, self.change)?;
+        let NodePart::AttributeSet { pair: Some(id), .. } = change.place().part()? else { return None };
+
+        // as in `status-1-fail-count-web.start_0`
+        let (resource, _operation) = id.split_once(FAIL_COUNT)?.1.rsplit_once('.')?;
+        Some((node, resource))
+    }
+
     /// Returns the id of the node, the resource and the new `lrm_rsc_op` if nothing but the digests of that entry have changed.
     pub(crate) fn patched_digests<'a>(&'a self, notification: &'a Document) -> Option<(&'a str, &'a str, Element)> {
         let Finding::Result(entry, node) = &self.finding else { return None };

@@ -59,6 +59,7 @@ impl InFlight {
             role: evidence.role(node, resource),
             awaits: Some(key.clone()),
             was_fenced: false,
+            is_cleaned_up: false,
         };
         self.0.iter().map(doubt).collect()
     }

@@ -28,6 +28,8 @@ pub struct Doubt {
     pub awaits: Option<String>,
     /// Whether the node was fenced since the resource had that role, but may not have rebooted.
     pub was_fenced: bool,
+    /// Whether a failure of the remote node's connection was cleared after that fencing.
+    pub is_cleaned_up: bool,
 }
 
 impl Doubt {
@@ -37,7 +39,7 @@ impl Doubt {
         let Some(status) = cib.child(cib.root(), Some("status")) else { return };
 
         let list = cib.append_element(status, LIST);
-        for Doubt { node, resource, role, awaits, was_fenced } in doubts {
+        for Doubt { node, resource, role, awaits, was_fenced, is_cleaned_up } in doubts {
             let role = format!("{role:?}");
             let element =
                 cib.append_element_with(list, "doubt", [("node", &**node), ("resource", resource), ("role", &role)]);
@@ -46,6 +48,9 @@ impl Doubt {
             }
             if *was_fenced {
                 cib.set_attribute(element, "fenced", "true");
+            }
+            if *is_cleaned_up {
+                cib.set_attribute(element, "cleaned-up", "true");
             }
         }
     }
@@ -62,9 +67,14 @@ impl Doubt {
     pub fn read_all(cib: &Document) -> Option<Vec<Doubt>> {
         let read = |element| {
             let text = |name| cib.attribute(element, name).map(str::to_owned);
-            let role = Role::parse(cib.attribute(element, "role")?)?;
-            let was_fenced = text("fenced").is_some();
-            Some(Doubt { node: text("node")?, resource: text("resource")?, role, awaits: text("awaits"), was_fenced })
+            Some(Doubt {
+                node: text("node")?,
+                resource: text("resource")?,
+                role: Role::parse(cib.attribute(element, "role")?)?,
+                awaits: text("awaits"),
+                was_fenced: text("fenced").is_some(),
+                is_cleaned_up: text("cleaned-up").is_some(),
+            })
         };
         Some(cib.elements(find_list(cib)?).filter_map(read).collect())
     }

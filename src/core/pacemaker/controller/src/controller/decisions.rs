@@ -83,7 +83,7 @@ impl Controller {
             }
             Decision::RecordFencing(node) => self.step(|parts, context| {
                 parts.in_flight.forget_node(&node, context);
-                parts.fencing.forget_report(&node);
+                parts.fencing.forget_node(&node);
                 parts.remotes.absences.end(&node, context);
                 if context.evidence.record_fencing(&node) {
                     context.abort_transition("The source of a migration was fenced");

@@ -204,6 +204,9 @@ impl Controller {
                 controller.evidence.record_change(&results);
                 controller.step(|parts, context| {
                     parts.remotes.absences.handle_cib_change(notification, &results, context);
+                    for (host, resource) in found.iter().filter_map(|found| found.cleared_failure(notification)) {
+                        parts.fencing.handle_cleanup(host, resource, context);
+                    }
                 });
                 for (id, resource, entry) in found.iter().filter_map(|found| found.patched_digests(notification)) {
                     let node = controller.peers.name_of(id).unwrap_or(id);

@@ -235,6 +235,7 @@ impl Evidence {
                     role,
                     awaits: None,
                     was_fenced: false,
+                    is_cleaned_up: false,
                 });
             }
         }
@@ -250,7 +251,14 @@ impl Evidence {
             } else {
                 fact.fenced_role().filter(|_| is_meant(node))?
             };
-            Some(Doubt { node: node.to_string(), resource: resource.clone(), role, awaits: None, was_fenced: true })
+            Some(Doubt {
+                node: node.to_string(),
+                resource: resource.clone(),
+                role,
+                awaits: None,
+                was_fenced: true,
+                is_cleaned_up: false,
+            })
         });
         doubts.collect()
     }

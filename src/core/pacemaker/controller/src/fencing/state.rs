@@ -70,6 +70,8 @@ pub(crate) struct Fencing {
     pub(super) has_lost_fencer: bool,
     /// Whether a node may have run resources since its boot, if it has reported that since its last fencing.
     pub(super) is_used: BTreeMap<NodeName, bool>,
+    /// The remote nodes whose connections have had a failure cleared since their last fencing.
+    pub(super) cleaned_up: BTreeSet<NodeName>,
     /// Monotonic time of the controller's start.
     pub(super) started: Duration,
 }

@@ -16,9 +16,18 @@ impl Fencing {
         self.is_used.extend(reports.iter().map(|report| (report.node.clone(), report.is_used)));
     }
 
-    /// Forgets the last report about a node that was fenced.
-    pub(crate) fn forget_report(&mut self, node: &NodeName) {
+    /// Records that a resource's failure was cleared on the `host` with this id, if it is a connection. A host that has left loses
+    /// its failures without a cleanup.
+    pub(crate) fn handle_cleanup(&mut self, host: &str, resource: &str, context: &Context) {
+        if context.peers.name_of(host).is_some_and(|host| context.peers.is_active(host)) {
+            self.cleaned_up.extend(context.remote_name(resource).map(NodeName::from));
+        }
+    }
+
+    /// Forgets the last report and cleanup of a node that was fenced.
+    pub(crate) fn forget_node(&mut self, node: &NodeName) {
         self.is_used.remove(node);
+        self.cleaned_up.remove(node);
     }
 
     /// Returns a doubt for each resource that may have outlived the fencing of its node.
@@ -28,6 +37,11 @@ impl Fencing {
     pub(crate) fn survivors(&self, context: &Context) -> Vec<Doubt> {
         let is_used =
             |node: &NodeName| self.is_used.get(node).copied().unwrap_or_else(|| context.remote_name(node).is_some());
-        context.evidence.fenced(is_used)
+
+        let mut doubts = context.evidence.fenced(is_used);
+        for doubt in &mut doubts {
+            doubt.is_cleaned_up = self.cleaned_up.contains(&NodeName::from(&*doubt.node));
+        }
+        doubts
     }
 }

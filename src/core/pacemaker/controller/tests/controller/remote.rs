@@ -1,7 +1,8 @@
 //! A connection to a remote node, and the operations there. Node 2 connects to the node `far`.
 
-use crate::cluster::{Cluster, operation, parse};
+use crate::cluster::{Cluster, attribute_of, operation, parse};
 use core_controller::{Action, ConnectFailure, RemoteAction, State};
+use core_status::Doubt;
 
 /// Returns the action for an operation on the connection. Its timeout is 0, which means 20 s.
 pub(crate) fn on_connection(key: &str, more: &str) -> String {
@@ -244,6 +245,34 @@ fn a_remote_node_that_answers_gets_a_new_plan_before_its_unfencing() {
     cluster.pass_seconds(10);
     assert_eq!(cluster.state(1), State::Planning);
     assert!(!cluster.has_logged("Requesting fencing (on)"));
+}
+
+#[test]
+fn the_scheduler_hears_of_a_connections_cleanup_until_its_node_is_fenced_again() {
+    let is_cleaned_up = |cluster: &mut Cluster| {
+        cluster.pass_seconds(1);
+        cluster.change_configuration();
+        let (_, input) = cluster.plan_request.as_ref().unwrap();
+        Doubt::read_all(input).unwrap().iter().find(|doubt| doubt.was_fenced).unwrap().is_cleaned_up
+    };
+    let clean_up = |cluster: &mut Cluster, resource: &str| {
+        let name = format!("fail-count-{resource}.start_0");
+        cluster.add_to_state(2, &attribute_of(2, &name, "1"));
+        cluster.delete(&format!("//nvpair[@name='{name}']"));
+    };
+
+    let mut cluster = connected();
+    cluster.run(&[on_remote_node("db_start_0", "")]);
+    cluster.finish("db_start_0", 0);
+    cluster.report_fencing("far", "user", true, false);
+    clean_up(&mut cluster, "db");
+    assert!(!is_cleaned_up(&mut cluster));
+
+    clean_up(&mut cluster, "far");
+    assert!(is_cleaned_up(&mut cluster));
+
+    cluster.report_fencing("far", "user", true, false);
+    assert!(!is_cleaned_up(&mut cluster));
 }
 
 #[test]

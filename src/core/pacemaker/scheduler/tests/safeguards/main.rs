@@ -426,6 +426,9 @@ fn a_remote_node_that_may_lack_its_network_is_unfenced_without_a_probe_once_its_
     assert!(case.run("none").0.contains(&"fence far".to_owned()));
 
     let failed = Case { attributes: ["fail-count-far#start_0=1", "", ""], ..case.clone() };
+    let half_cleaned = Case { doubts: case.doubts.replace("/>", " cleaned-up='true'/>"), ..failed.clone() };
+    assert!(half_cleaned.has_in_graph("CRM_meta_if_unreachable", "true"));
+
     let connected = Case { history: vec!["n1 far start 0"], ..case };
     for case in [failed, connected, fenced_remote_service("fence_scsi")] {
         let actions = case.run("none").0;

@@ -55,7 +55,7 @@ fn apply_to_fenced(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
     if status[rsc].is(RscFlags::NEEDS_UNFENCING) && !status[rsc].is_connection && !is_left_to_history(status, rsc, node)
     {
         status.depart(Departure::EvidenceOutlivesHistory, rsc, Some(node));
-        if may_need_unfencing_to_connect(status, node) {
+        if may_need_unfencing_to_connect(status, doubt, node) {
             status[node].remote.may_be_cut_off = true;
             return;
         }
@@ -69,7 +69,7 @@ fn apply_to_fenced(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
 ///
 /// Such a node looks like one that has lost its disks and is still unreachable. So it stays fenced until the connection's failures
 /// are cleared, by which the administrator or `reconnect_interval` says that it should be back.
-fn may_need_unfencing_to_connect(status: &mut Status, node: NodeIndex) -> bool {
+fn may_need_unfencing_to_connect(status: &mut Status, doubt: &Doubt, node: NodeIndex) -> bool {
     let Some(connection) = status[node].connection.filter(|connection| is_closed(status, *connection)) else {
         return false;
     };
@@ -82,8 +82,10 @@ fn may_need_unfencing_to_connect(status: &mut Status, node: NodeIndex) -> bool {
         return false;
     }
 
+    // A cleanup reaches one host after the other, and a start in between would fail anew. So the first host is enough.
     let hosts = status.nodes.to_vec();
-    hosts.into_iter().all(|host| status.fail_count(host, connection, Failures::Effective, None).count == 0)
+    doubt.is_cleaned_up
+        || hosts.into_iter().all(|host| status.fail_count(host, connection, Failures::Effective, None).count == 0)
 }
 
 fn apply(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
