@@ -9,8 +9,10 @@ cd "$disks"
 ln -s "$images" /run/images
 ln -s "$shared" /run/shared
 truncate --size 256M own ../shared
+
+# No disk is locked ("c"): after a reset, a dying thread of the old kernel may still hold the lock.
 set -- mem=512M umid="$name" uml_dir=/run hostfs=/run/shared/,append con=null ssl=null con0=null,fd:1 \
-  ubd0=root.cow,/run/images/root ubd1=var.cow,/run/images/var ubd2=own ubd3c=../shared
+  ubd0c=root.cow,/run/images/root ubd1c=var.cow,/run/images/var ubd2c=own ubd3c=../shared
 
 # Commands have a network of their own, which no fault affects.
 ip tuntap add commands mode tap
