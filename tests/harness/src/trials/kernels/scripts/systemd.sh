@@ -18,6 +18,8 @@ manage_unit() {
   crm configure property stonith-enabled=false
   crm configure primitive sleeper systemd:sleeper op monitor interval=2s
   check "a unit starts as a resource" 'systemctl is-active sleeper && crm_resource -r sleeper --locate | grep n1'
+  # A unit that dies before its start is confirmed has failed to start.
+  settle
   systemctl kill -s KILL sleeper
   check "a killed unit is started again" 'systemctl is-active sleeper && crm_mon -1 | grep "sleeper.*not running"'
   systemctl daemon-reexec
