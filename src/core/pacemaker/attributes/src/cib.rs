@@ -350,10 +350,10 @@ pub(crate) fn patched_digests<'a>(notification: &'a Document) -> Vec<PatchedDige
     if is_made { pairs_written_by_client(notification).into_iter().filter_map(read).collect() } else { Vec::new() }
 }
 
-/// Returns whether a notification reports a change by the attribute daemon of another node than `own`.
-pub(crate) fn is_written_by_peer(notification: &Document, own: &NodeName) -> bool {
+/// Returns the node whose attribute daemon has made the change in a notification, or `None` if another client has.
+pub(crate) fn writing_node(notification: &Document) -> Option<&str> {
     let field = |name| notification.attribute(notification.root(), name);
-    field(CLIENT_NAME) == Some(NAME) && field(ORIGIN).is_some_and(|origin| own != origin)
+    field(ORIGIN).filter(|_| field(CLIENT_NAME) == Some(NAME))
 }
 
 /// Returns the ids of the cluster nodes from which a notification's request has deleted all attributes.

@@ -61,7 +61,8 @@ impl Attributes {
         for patched in cib::patched_digests(notification) {
             self.adopt_digests(&patched, now);
         }
-        cib::erased_nodes(notification).into_iter().for_each(|id| self.handle_erasure(id));
+        let writing_node = cib::writing_node(notification);
+        cib::erased_nodes(notification).into_iter().for_each(|id| self.handle_erasure(id, writing_node));
         let must_restore = self.release.has(Change::ForeignValuesAreOverwritten) && may_have_lost_states(notification);
         let is_relevant = cib::is_relevant(notification);
         if self.is_writer() && (must_restore || (is_relevant && is_replacement(notification))) {
@@ -69,7 +70,7 @@ impl Attributes {
         }
         if must_restore || is_relevant {
             self.outbox.invalidate();
-        } else if self.is_writer() && cib::is_written_by_peer(notification, &self.own.name) {
+        } else if self.is_writer() && writing_node.is_some_and(|node| self.own.name != node) {
             self.outbox.record_rival();
         }
     }
@@ -95,8 +96,13 @@ impl Attributes {
 
     /// Handles the deletion of a node's attributes. If it was stopping, its controller has ended. The CIB only says so once there
     /// is a DC. A request to stop that was restored meanwhile could outlive this daemon, and end the node's next controller.
-    fn handle_erasure(&mut self, id: u32) {
+    fn handle_erasure(&mut self, id: u32, writing_node: Option<&str>) {
         let Some(host) = self.nodes.name_of(id).map(str::to_owned) else { return };
+        if writing_node.is_some_and(|node| node.eq_ignore_ascii_case(&host)) {
+            // Its attribute daemon has started, which says nothing about its controller.
+            return;
+        }
+
         let request = self.table.value(SHUTDOWN_ATTRIBUTE, &host).and_then(|value| value.wanted());
         if request.is_some_and(|time| time != "0") {
             self.nodes.mark_stopped(&host);

@@ -311,6 +311,18 @@ fn the_values_of_a_stopped_node_return_only_with_its_next_controller() {
     }
 }
 
+/// The writer can hear of that deletion after the request, if Pacemaker is stopped while it starts.
+#[test]
+fn a_request_to_stop_outlives_the_deletion_by_a_daemon_that_starts() {
+    let mut group = Group::new(2);
+    for (index, host) in ["n1", "n2"].into_iter().enumerate() {
+        group.request(index, &update("shutdown", "1000"));
+        group.remove_attributes_at_start(host);
+        group.pass_seconds(10);
+        assert_eq!(group.stored(host, "shutdown"), Some("1000"));
+    }
+}
+
 #[test]
 fn a_resource_id_is_no_pattern() {
     let mut group = Group::new(1);

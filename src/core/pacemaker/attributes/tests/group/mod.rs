@@ -443,6 +443,11 @@ impl Group {
         self.change_cib(&delete_own_values(&Host { node: 0, name: host.into() }));
     }
 
+    /// Removes a node's attributes from the CIB, as its own daemon does when it starts.
+    pub(crate) fn remove_attributes_at_start(&mut self, host: &str) {
+        self.change_cib_as(&delete_own_values(&Host { node: 0, name: host.into() }), attributes::NAME, host).unwrap();
+    }
+
     /// Changes a node's state in the CIB, as the DC does.
     pub(crate) fn set_online(&mut self, host: &str, is_online: bool) {
         let id = host.trim_start_matches('n');
