@@ -53,6 +53,8 @@ pub(crate) enum Timer {
     Connection(u32, ConnectionTimer),
     /// Remote nodes that have shut down may be back.
     Absences,
+    /// The requests of remote nodes that wait for their shutdown are repeated.
+    RemoteStopRequests,
     /// A timer of the fencing has expired.
     Fencing(FencingTimer),
     /// The node has not been stopped.

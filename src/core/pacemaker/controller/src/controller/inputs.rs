@@ -424,6 +424,7 @@ impl Controller {
                 parts.remotes.handle_connection_timer(operation, timer, &mut parts.executor, context);
             }),
             Timer::Absences => self.step(|parts, context| parts.remotes.absences.try_ports(context)),
+            Timer::RemoteStopRequests => self.step(|parts, context| parts.remotes.absences.repeat_requests(context)),
             Timer::Fencing(timer) => {
                 self.step(|parts, context| parts.fencing.handle_fencing_timer(timer, &parts.remotes, context));
             }

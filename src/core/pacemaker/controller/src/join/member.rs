@@ -177,7 +177,6 @@ impl MemberJoin {
             );
         }
         context.set_node_attribute(&context.own.name, FEATURE_SET_ATTRIBUTE, Some(&context.feature_set()));
-        remotes.absences.repeat_requests(context);
         context.decide(Decision::RepeatLoadReport);
         let (status, reports) = own_states(executor, remotes, context);
         context.send(Confirmation::message(dc, number, context.settings, status, &reports, context.evidence));

@@ -31,7 +31,7 @@ use std::{collections::BTreeMap, time::Duration};
 const IS_AWAITED: &str = "awaited_remote_node";
 /// The same for a node whose wait has ended.
 const HAS_RETURNED: &str = "returned_remote_node";
-/// Time between two tries of a port.
+/// Time between two tries of a port, or two repetitions of a request.
 const INTERVAL: Duration = Duration::from_secs(2);
 /// Maximum time for one try.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -56,14 +56,17 @@ impl Absences {
         if context.depart(Departure::ReconnectComesFirst, node) {
             self.0.insert(node.to_owned(), Absence::Announced { since: context.now.epoch });
             context.send(Message::to_all(task::NOOP).with(IS_AWAITED, node));
+            context.start_timer(Timer::RemoteStopRequests, INTERVAL);
         }
     }
 
-    /// Sets the `shutdown` attributes of the announced nodes again. A partition that has lost this controller has withdrawn them.
+    /// Sets the `shutdown` attributes of the announced nodes again, until their connections stop. A partition that has lost this
+    /// controller withdraws them, and that can win when the attribute daemons merge.
     pub(crate) fn repeat_requests(&self, context: &mut Context) {
         for (node, absence) in &self.0 {
             if let Absence::Announced { since } = absence {
                 record_stop_request(node, *since, context);
+                context.start_timer(Timer::RemoteStopRequests, INTERVAL);
             }
         }
     }
