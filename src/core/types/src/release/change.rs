@@ -248,6 +248,8 @@ changes! {
     InstancesKeepTheirNodes;
     /// An instance that is demoted and promoted again gets its monitor back in the same transition.
     PromotionsRestartMonitors;
+    /// The stop on the source of a finished migration does not cancel a reload on its target.
+    ReloadsOutliveMigrations;
     /// The scheduler has the safeguards that apply to a plain CIB, and lists the option that turns safeguards off.
     SchedulerHasSafeguards;
 
@@ -397,6 +399,7 @@ impl Change {
                 | Change::DependentsAvoidBlockedInstances
                 | Change::InstancesKeepTheirNodes
                 | Change::PromotionsRestartMonitors
+                | Change::ReloadsOutliveMigrations
                 | Change::SchedulerHasSafeguards
         )
     }

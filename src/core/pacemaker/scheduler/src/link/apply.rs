@@ -16,6 +16,14 @@ pub(super) fn link_order(draft: &mut Draft, order: &Order) {
             kinds.remove(OrderFlags::IMPLIES_THEN);
         }
         for then in order.then.actions(&draft.actions) {
+            if draft[then].is(ActionFlags::DANGLING)
+                && kinds.contains(OrderFlags::THEN_CANCELS_FIRST)
+                && draft.status.has(Change::ReloadsOutliveMigrations)
+            {
+                // the resource runs on, so it still needs its reload
+                continue;
+            }
+
             let kinds = if is_left_by_guest(draft, first, then) { OrderFlags::OPTIONAL } else { kinds };
             draft.link_for(order.source, first, then, kinds);
         }
