@@ -1,6 +1,7 @@
 //! The scheduler's safeguards, each turned on and off.
 
 mod colocations;
+mod connections;
 
 use core_cib_model::values::DateTime;
 use core_scheduler::{Settings, errors_and_warnings, schedule};

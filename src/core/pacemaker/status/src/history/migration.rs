@@ -84,6 +84,15 @@ impl<'a> Migration<'a> {
         if has_source_changed && (arrival.is_some() || has_target_changed || self.is_started_on_target()) {
             return None;
         }
+
+        // Only `migrate_from` opens a connection on the target. An operation that was sent through it would get the remote node fenced.
+        if has_source_changed
+            && self.is_connection
+            && self.status.has_safeguard(Departure::InterruptedMigrationsEndCleanly)
+        {
+            return None;
+        }
+
         let target = self.target.node.filter(|_| !has_target_changed);
         Some(match (arrival.filter(|arrival| arrival.status != PENDING), target, self.source.node) {
             (Some(arrival), ..) if has_ended_with(arrival, ocf::OK) => Aftermath::Moved,
