@@ -3,7 +3,7 @@
 use super::Administrator;
 use crate::{Cluster, corosync::Corosync as Ring};
 use core_diagnosis::{Check, Corosync, Fault, Outlook, Preview, Surroundings, Votes, with_standby};
-use core_status::{Input, Status};
+use core_status::{Input, RscFlags, Status};
 use scenario::{Command, Flaw, Host, Resource, Role, Rule, Scenario, Step};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -60,10 +60,14 @@ fn compare_all(cluster: &Cluster, scenario: &Scenario) -> Result<(), Flaw> {
     Ok(())
 }
 
+/// Returns the members that have missed their own fencing from the disks. They do not know of it, and neither does the CIB.
+fn unaware(cluster: &Cluster) -> Vec<usize> {
+    (0..cluster.members().len()).filter(|node| !cluster.has_disks(*node)).collect()
+}
+
 /// Takes a step, and returns the resources that have then lost their last instance or their last promoted one.
 fn find_lost(cluster: &mut Cluster, step: Step) -> Result<BTreeSet<&'static str>, Flaw> {
-    // A member that has missed its own fencing from the disks does not know of it, and neither does the CIB.
-    let unaware: Vec<usize> = (0..cluster.members().len()).filter(|node| !cluster.has_disks(*node)).collect();
+    let unaware = unaware(cluster);
     let before = services(cluster, &unaware);
 
     let mut administrator = Administrator::new(cluster);
@@ -77,8 +81,15 @@ fn compare_standby(cluster: &mut Cluster, status: &Status, host: Host) -> Result
     let preview = Preview::of(Input::clone(&status.input), &new, &Surroundings::default(), &mut |_, _| ());
     cluster.trace(&format!("PREDICTED {preview:?}"));
 
+    // The preview also names a resource that was down on purpose, if the change leaves no node for it.
+    let running: BTreeSet<&str> = services(cluster, &unaware(cluster)).iter().map(|(own, _)| own.id()).collect();
+    let named = preview.outages.iter().flat_map(|own| &own.resources).map(String::as_str);
+    let mut predicted: BTreeSet<&str> = named.collect();
+
     let lost = find_lost(cluster, Step::Run(online_members(status)[0], Command::Standby(host, true)))?;
-    let predicted: BTreeSet<&str> = preview.outages.iter().flat_map(|own| &own.resources).map(String::as_str).collect();
+    if !lost.is_empty() {
+        predicted.retain(|name| running.contains(name));
+    }
     if lost != predicted {
         return Err((
             Rule::Forecast,
@@ -93,8 +104,14 @@ fn compare_loss(cluster: &mut Cluster, scenario: &Scenario, outlook: &Outlook) -
     let host = host_of(outlook);
     cluster.trace(&format!("PREDICTED {outlook:?}"));
 
-    let lost = find_lost(cluster, Step::PowerOff(host))?;
+    let status = read_status(cluster)?;
+    let mut lost = find_lost(cluster, Step::PowerOff(host))?;
     let predicted: BTreeSet<&str> = outlook.down.iter().flat_map(|down| &down.resources).map(String::as_str).collect();
+
+    // Maintenance cancels the monitor whose success has hidden an old failure. The check then reports that resource as down already.
+    let has_failed = |name: &str| status.resources.find(name).is_some_and(|rsc| status[rsc].is(RscFlags::FAILED));
+    lost.retain(|name| predicted.contains(name) || !has_failed(name));
+
     // the check cannot know which starts will wait for the connection
     let is_uncertain = host.is_remote() && scenario.configuration.connects_for_ever() && !outlook.is_survived();
     // A fail count can outlive the history that tells a broken device from a restart of its fencer.
