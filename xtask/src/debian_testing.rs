@@ -27,7 +27,7 @@ const C_PROGRAMS: [(&str, &str); 10] = [
 ];
 
 /// The tests of these programs that do not run here.
-const SKIPPED: [&str; 5] = [
+const SKIPPED: [&str; 6] = [
     // These need upstream's sources, which the root does not have.
     "the_unit_tests_of_pacemaker_pass",
     "all_fields_equal_those_of_the_reference",
@@ -35,8 +35,9 @@ const SKIPPED: [&str; 5] = [
     "requests_and_answers_are_the_same",
     // Upstream's `get_xpath_object()` crashes without a tree.
     "searches_and_log_lines",
-    // It shows the two differences from 3.0.1 in libcrmcommon's `DIFFERENCES.md`.
+    // These show the differences from 3.0.1 in libcrmcommon's `DIFFERENCES.md`.
     "changes_patchsets_and_access_rules",
+    "forbidden_changes_are_refused",
 ];
 
 /// The trial in which each member of a mixed cluster is the DC in turn, and one loses power.
