@@ -81,15 +81,13 @@ fn compare_standby(cluster: &mut Cluster, status: &Status, host: Host) -> Result
     let preview = Preview::of(Input::clone(&status.input), &new, &Surroundings::default(), &mut |_, _| ());
     cluster.trace(&format!("PREDICTED {preview:?}"));
 
-    // The preview also names a resource that was down on purpose, if the change leaves no node for it.
     let running: BTreeSet<&str> = services(cluster, &unaware(cluster)).iter().map(|(own, _)| own.id()).collect();
-    let named = preview.outages.iter().flat_map(|own| &own.resources).map(String::as_str);
-    let mut predicted: BTreeSet<&str> = named.collect();
-
     let lost = find_lost(cluster, Step::Run(online_members(status)[0], Command::Standby(host, true)))?;
-    if !lost.is_empty() {
-        predicted.retain(|name| running.contains(name));
-    }
+
+    // Beside a real outage, the preview may name a resource that was down on purpose, if the change leaves no node for it.
+    let named = preview.outages.iter().flat_map(|own| &own.resources).map(String::as_str);
+    let predicted: BTreeSet<&str> = named.filter(|name| lost.is_empty() || running.contains(name)).collect();
+
     if lost != predicted {
         return Err((
             Rule::Forecast,
